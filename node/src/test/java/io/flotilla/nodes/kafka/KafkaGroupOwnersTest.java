@@ -1,5 +1,19 @@
 package io.flotilla.nodes.kafka;
 
+import io.flotilla.client.FlotillaClient;
+import java.util.List;
+import org.junit.jupiter.api.Timeout;
+import org.apache.kafka.common.message.ListGroupsResponseData;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.OffsetDeleteResponseData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import io.flotilla.client.Quota;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -33,6 +47,7 @@ class KafkaGroupOwnersTest {
   }
 
   @Test
+  @Timeout(60)
   void aMemberIdIsOfNoUseToAnotherUser(@TempDir Path dir) throws Exception {
     try (SecuredKafka cluster = new SecuredKafka(1, dir);
         RawMember ann = member(cluster, "ann", GROUP);
@@ -49,7 +64,29 @@ class KafkaGroupOwnersTest {
       assertThat(bob.join().errorCode()).isEqualTo(Errors.UNKNOWN_MEMBER_ID.code());
       assertThat(eve.heartbeat()).isEqualTo(Errors.GROUP_AUTHORIZATION_FAILED);
       assertThat(ann.commit(9, "t", 1)).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
-      assertThat(ann.heartbeat()).isEqualTo(Errors.NONE);
+      assertThat(eve.commit(9, "t", 1)).isEqualTo(Errors.GROUP_AUTHORIZATION_FAILED);
+      var fetch = new OffsetFetchRequestData().setGroupId(GROUP).setTopics(null);
+      var describe = new DescribeGroupsRequestData().setGroups(List.of(GROUP));
+      var find = new FindCoordinatorRequestData().setKey(GROUP);
+      var delete = new OffsetDeleteRequestData().setGroupId(GROUP);
+      assertThat(
+              List.of(
+                  eve.client.call(7, fetch, OffsetFetchResponseData.class).errorCode(),
+                  eve.client.call(6, describe, DescribeGroupsResponseData.class).groups().get(0).errorCode(),
+                  eve.client.call(0, find, FindCoordinatorResponseData.class).errorCode(),
+                  eve.client.call(0, delete, OffsetDeleteResponseData.class).errorCode()))
+          .containsOnly(Errors.GROUP_AUTHORIZATION_FAILED.code());
+      var listed =
+          await()
+              .until(() -> eve.client.call(5, new ListGroupsRequestData(), ListGroupsResponseData.class), all -> all.errorCode() == 0);
+      assertThat(listed.groups()).isEmpty();
+
+      try (FlotillaClient admin = cluster.nodes.admin()) {
+        admin.access().changeQuota("ann", Quota.NONE.withRequestRate(1));
+      }
+      for (int i = 0; i < 100; i++) { // Under the quota, these would take 100 s.
+        assertThat(ann.heartbeat()).isEqualTo(Errors.NONE);
+      }
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.cli.doctor;
 
+import io.flotilla.text.DisplayFormat;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
@@ -40,7 +41,7 @@ record Diagnosis(
           finding.verdict().text(),
           finding.what(),
           wrong ? finding.check().remedy() : "",
-          wrong ? String.join(" ", finding.command()) : "",
+          wrong ? String.join(" ", finding.command().stream().map(DisplayFormat::shellWord).toList()) : "",
           wrong ? finding.check().runbook() : "");
     }
   }

@@ -1,5 +1,6 @@
 package io.flotilla.cli.error;
 
+import io.flotilla.text.DisplayFormat;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.ServerAttempt;
@@ -34,7 +35,7 @@ public final class Failures {
           group.isEmpty()
               ? remedy
               : remedy.replaceAll(
-                  "\\b(group [\\w-]+) NAME\\b", "$1 " + Matcher.quoteReplacement(group));
+                  "\\b(group [\\w-]+) NAME\\b", "$1 " + Matcher.quoteReplacement(DisplayFormat.shellWord(group)));
       return topic.isEmpty()
           ? named
           : named.replaceAll("\\bNAME\\b", Matcher.quoteReplacement(topic));

@@ -1,30 +1,30 @@
 package io.flotilla.nodes.kafka;
 
-import io.flotilla.client.FlotillaClient;
-import java.util.List;
-import org.junit.jupiter.api.Timeout;
-import org.apache.kafka.common.message.ListGroupsResponseData;
-import org.apache.kafka.common.message.ListGroupsRequestData;
-import org.apache.kafka.common.message.OffsetDeleteResponseData;
-import org.apache.kafka.common.message.OffsetDeleteRequestData;
-import org.apache.kafka.common.message.FindCoordinatorResponseData;
-import org.apache.kafka.common.message.FindCoordinatorRequestData;
-import org.apache.kafka.common.message.DescribeGroupsResponseData;
-import org.apache.kafka.common.message.DescribeGroupsRequestData;
-import org.apache.kafka.common.message.OffsetFetchResponseData;
-import org.apache.kafka.common.message.OffsetFetchRequestData;
-import io.flotilla.client.Quota;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.Quota;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.ListGroupsResponseData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetDeleteResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two users may read one group. Neither can act as the other's member. */
@@ -72,13 +72,20 @@ class KafkaGroupOwnersTest {
       assertThat(
               List.of(
                   eve.client.call(7, fetch, OffsetFetchResponseData.class).errorCode(),
-                  eve.client.call(6, describe, DescribeGroupsResponseData.class).groups().get(0).errorCode(),
+                  eve.client
+                      .call(6, describe, DescribeGroupsResponseData.class)
+                      .groups()
+                      .get(0)
+                      .errorCode(),
                   eve.client.call(0, find, FindCoordinatorResponseData.class).errorCode(),
                   eve.client.call(0, delete, OffsetDeleteResponseData.class).errorCode()))
           .containsOnly(Errors.GROUP_AUTHORIZATION_FAILED.code());
       var listed =
           await()
-              .until(() -> eve.client.call(5, new ListGroupsRequestData(), ListGroupsResponseData.class), all -> all.errorCode() == 0);
+              .until(
+                  () ->
+                      eve.client.call(5, new ListGroupsRequestData(), ListGroupsResponseData.class),
+                  all -> all.errorCode() == 0);
       assertThat(listed.groups()).isEmpty();
 
       try (FlotillaClient admin = cluster.nodes.admin()) {

@@ -137,6 +137,10 @@ class KafkaGroupsTest {
       assertThat(offsets("leave")).containsEntry(FIRST, new OffsetAndMetadata(3));
       cluster.nodes.flotilla(0, "group", "remove-member", "leave", b.id);
       assertThat(b.heartbeat()).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
+      assertThat(cluster.nodes.flotilla(0, "explain", "group", "leave")).contains("no members");
+      cluster.nodes.flotilla(
+          0, "group", "reset", "leave", "--topic", "t", "--to", "earliest", "--yes");
+      assertThat(offsets("leave")).containsEntry(FIRST, new OffsetAndMetadata(0));
     }
   }
 

@@ -17,6 +17,7 @@ import io.flotilla.proto.internal.v1.KafkaSync;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.CoordinatorCommand;
+import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.task.ManualTimers;
 import io.flotilla.task.Slots;
 import java.time.Duration;
@@ -150,6 +151,19 @@ class KafkaCoordinatorTest {
     assertThatThrownBy(() -> beat(from("a", 0).setOwner(3))).hasMessageContaining("another user");
     assertThatThrownBy(() -> beat(from("a", -1).setOwner(3)))
         .hasMessageContaining("no such member");
+  }
+
+  @Test
+  void aGrpcClientJoinsOnlyWhenTheKafkaClientsHaveLeft() {
+    var member = JoinMember.newBuilder().setMemberId("m").setSessionToken("s").addTopics("t1");
+    beat(from("a", 0));
+
+    assertThatThrownBy(replicate(Groups.join(member).build())::join)
+        .hasMessageContaining("stop them all");
+    beat(from("a", -1));
+    replicate(Groups.join(member).build()).join();
+
+    assertThatThrownBy(() -> beat(from("a", 0))).hasMessageContaining("are gRPC clients");
   }
 
   @Test

@@ -1,6 +1,5 @@
 package io.flotilla.cli.doctor;
 
-import io.flotilla.text.DisplayFormat;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
@@ -8,6 +7,7 @@ import io.flotilla.doctor.Check;
 import io.flotilla.doctor.Checks;
 import io.flotilla.doctor.Evidence;
 import io.flotilla.doctor.Finding;
+import io.flotilla.text.DisplayFormat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -41,7 +41,9 @@ record Diagnosis(
           finding.verdict().text(),
           finding.what(),
           wrong ? finding.check().remedy() : "",
-          wrong ? String.join(" ", finding.command().stream().map(DisplayFormat::shellWord).toList()) : "",
+          wrong
+              ? String.join(" ", finding.command().stream().map(DisplayFormat::shellWord).toList())
+              : "",
           wrong ? finding.check().runbook() : "");
     }
   }

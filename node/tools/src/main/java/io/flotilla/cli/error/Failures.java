@@ -1,6 +1,5 @@
 package io.flotilla.cli.error;
 
-import io.flotilla.text.DisplayFormat;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.ServerAttempt;
@@ -8,6 +7,7 @@ import io.flotilla.client.ServerAttempt.Reached;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.ErrorSpec;
 import io.flotilla.retry.ErrorCatalogue;
+import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -35,7 +35,8 @@ public final class Failures {
           group.isEmpty()
               ? remedy
               : remedy.replaceAll(
-                  "\\b(group [\\w-]+) NAME\\b", "$1 " + Matcher.quoteReplacement(DisplayFormat.shellWord(group)));
+                  "\\b(group [\\w-]+) NAME\\b",
+                  "$1 " + Matcher.quoteReplacement(DisplayFormat.shellWord(group)));
       return topic.isEmpty()
           ? named
           : named.replaceAll("\\bNAME\\b", Matcher.quoteReplacement(topic));

@@ -49,6 +49,7 @@ public final class Compare {
   private final Path home = Path.of(System.getProperty("flotilla.home"));
   private final boolean smoke;
   private final boolean fsyncOnly;
+  private final boolean kafkaTools;
   private final int rounds;
   private final int seconds;
   private final String before;
@@ -57,6 +58,7 @@ public final class Compare {
   private Compare(List<String> words) {
     smoke = words.remove("--smoke");
     fsyncOnly = words.remove("--fsync");
+    kafkaTools = words.remove("--kafka-tools");
     rounds = Integer.parseInt(option(words, "--rounds", smoke ? "1" : "3"));
     seconds = Integer.parseInt(option(words, "--seconds", "15"));
     before = option(words, "--before", "");
@@ -86,8 +88,13 @@ public final class Compare {
 
   private void run() throws IOException, InterruptedException {
     Path data = Files.createTempDirectory("compare-");
-    Peer flotilla = new FlotillaPeer("Flotilla", home, home, data.resolve("flotilla"));
+    FlotillaPeer flotilla = new FlotillaPeer("Flotilla", home, home, data.resolve("flotilla"));
     KafkaPeer kafka = new KafkaPeer(29_092, home, data.resolve("kafka"));
+    if (kafkaTools) {
+      new ToolsComparison(flotilla, kafka, seconds).run(rounds);
+      delete(data);
+      return;
+    }
     Peer withoutFsync = kafka.withoutFsync();
     Peer etcd = new EtcdPeer(23_790, home, data.resolve("etcd"));
     List<Peer> clusters = new ArrayList<>(List.of(flotilla, kafka));

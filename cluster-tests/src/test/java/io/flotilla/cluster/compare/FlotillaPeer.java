@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class FlotillaPeer implements Peer {
   private static final Pattern NODE = Pattern.compile("node \\d+: pid (\\d+),.*");
   private static final String READY = "ready: ";
+  private static final String KAFKA = "kafka: ";
   private static final long STOP_SECONDS = 30;
 
   private final String name;
@@ -33,6 +35,7 @@ final class FlotillaPeer implements Peer {
   private final List<Long> pids = new ArrayList<>();
   private @Nullable Process up;
   private String servers = "";
+  private @Nullable BufferedReader output;
 
   /**
    * @param build the source tree or installation whose nodes run; the load is always that of home
@@ -67,6 +70,7 @@ final class FlotillaPeer implements Peer {
       BufferedReader lines =
           new BufferedReader(
               new InputStreamReader(started.getInputStream(), StandardCharsets.UTF_8));
+      output = lines;
       while (servers.isEmpty()) {
         String line = lines.readLine();
         if (line == null) {
@@ -82,6 +86,16 @@ final class FlotillaPeer implements Peer {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** Call it once, after the start. The line comes after "ready". */
+  String kafkaServers() {
+    return Objects.requireNonNull(output)
+        .lines()
+        .filter(line -> line.startsWith(KAFKA))
+        .findFirst()
+        .orElseThrow()
+        .substring(KAFKA.length());
   }
 
   private String command() {

@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -85,7 +86,7 @@ final class KafkaPeer implements Peer {
     return IntStream.rangeClosed(1, BROKERS).mapToObj(each).collect(Collectors.joining(","));
   }
 
-  private String servers() {
+  String servers() {
     return all(broker -> "127.0.0.1:" + client(broker));
   }
 
@@ -180,6 +181,12 @@ final class KafkaPeer implements Peer {
     command.addAll(List.of("-cp", classPath, main));
     command.addAll(List.of(arguments));
     return Commands.output(folder, command.toArray(String[]::new));
+  }
+
+  /** Runs a class of kafka-tools, whose simple name comes first. Returns its output. */
+  String runTool(String... words) {
+    String[] arguments = Arrays.copyOfRange(words, 1, words.length);
+    return tool(classPath(), "org.apache.kafka.tools." + words[0], arguments);
   }
 
   @Override

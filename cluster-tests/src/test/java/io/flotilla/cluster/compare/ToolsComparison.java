@@ -1,0 +1,178 @@
+package io.flotilla.cluster.compare;
+
+import io.flotilla.cli.bench.Processes;
+import io.flotilla.cli.bench.Spread;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Runs Kafka's own ProducerPerformance and ConsumerPerformance against Flotilla, and against Kafka
+ * with fsync. The clusters take turns, and the other one is suspended. At the end it kills the
+ * leader of a partition in each.
+ */
+final class ToolsComparison {
+  private static final int RECORD_BYTES = 1_000;
+
+  /** About as many as a second of load has. */
+  private static final int RECORDS_A_SECOND = 25_000;
+
+  private static final int WARM_ROUNDS = 2;
+  private static final int STEADY_RATE = 1_000;
+  private static final Duration BEFORE_KILL = Duration.ofSeconds(8);
+  private static final Pattern PRODUCED =
+      Pattern.compile("([\\d.]+) records/sec .* ([\\d.]+) ms max latency, \\d+ ms 50th");
+  private static final Pattern LEADER = Pattern.compile("Leader: (\\d+)");
+
+  private record Cluster(Peer peer, String servers) {}
+
+  private final FlotillaPeer flotilla;
+  private final KafkaPeer kafka;
+  private final int records;
+  private final Map<String, Map<Peer, List<Double>>> figures = new LinkedHashMap<>();
+
+  ToolsComparison(FlotillaPeer flotilla, KafkaPeer kafka, int seconds) {
+    this.flotilla = flotilla;
+    this.kafka = kafka;
+    this.records = seconds * RECORDS_A_SECOND;
+  }
+
+  void run(int rounds) throws InterruptedException {
+    try (flotilla;
+        kafka) {
+      flotilla.start();
+      kafka.start();
+      List<Cluster> both =
+          List.of(
+              new Cluster(flotilla, flotilla.kafkaServers()), new Cluster(kafka, kafka.servers()));
+      try {
+        both.forEach(this::createTopics);
+        both.forEach(cluster -> Commands.signal("-STOP", cluster.peer.pids()));
+        for (int round = 1 - WARM_ROUNDS; round <= rounds; round++) {
+          for (Cluster cluster : both) {
+            Commands.signal("-CONT", cluster.peer.pids());
+            measure(cluster, round > 0);
+            if (round == rounds) {
+              killLeader(cluster);
+            }
+            Commands.signal("-STOP", cluster.peer.pids());
+          }
+        }
+      } finally {
+        both.forEach(cluster -> Commands.signal("-CONT", cluster.peer.pids()));
+        print();
+      }
+    }
+  }
+
+  private void createTopics(Cluster cluster) {
+    for (String topic : List.of("defaults", "zstd")) {
+      tool(
+          cluster,
+          "TopicCommand --create --partitions 6 --replication-factor 3 --config flush.messages=1"
+              + " --topic "
+              + topic);
+    }
+  }
+
+  private void measure(Cluster cluster, boolean counts) {
+    produce(cluster, "defaults", "");
+    if (counts) {
+      produce(cluster, "zstd", " --command-property compression.type=zstd");
+      consume(cluster);
+    } else {
+      figures.clear();
+    }
+  }
+
+  /** The first third of the records warms the client up. */
+  private void produce(Cluster cluster, String topic, String options) {
+    Processes.Meter meter = Processes.of(cluster.peer.pids()).meter();
+    int all = records * 3 / 2;
+    Matcher result =
+        produced(
+            cluster,
+            "--topic %s --throughput -1 --num-records %d --warmup-records %d%s"
+                .formatted(topic, all, all - records, options));
+    double megabytes = Double.parseDouble(result.group(1)) * RECORD_BYTES / 1e6;
+    add("producer, " + topic + ": MB/s", cluster, megabytes);
+    add(
+        "producer, " + topic + ": nodes' CPU, s/GB",
+        cluster,
+        meter.cost((long) all * RECORD_BYTES).cpuSecondsPerGb());
+  }
+
+  /** The last summary that the tool prints. */
+  private Matcher produced(Cluster cluster, String options) {
+    String output =
+        tool(cluster, "ProducerPerformance --record-size " + RECORD_BYTES + " " + options);
+    Matcher last = PRODUCED.matcher(output.strip().lines().reduce("", (any, later) -> later));
+    if (!last.find()) {
+      throw new IllegalStateException(cluster.peer.name() + ":\n" + output);
+    }
+    return last;
+  }
+
+  /** Reads what the warm-up and the first round have written. Joining the group is not counted. */
+  private void consume(Cluster cluster) {
+    int all = (WARM_ROUNDS + 1) * records * 3 / 2;
+    String output = tool(cluster, "ConsumerPerformance --topic defaults --num-records " + all);
+    String[] last = output.strip().lines().reduce("", (any, later) -> later).split(", ", -1);
+    if (Long.parseLong(last[4]) < all) {
+      throw new IllegalStateException(cluster.peer.name() + ":\n" + output);
+    }
+    add("consumer: MB/s", cluster, Double.parseDouble(last[9]) * RECORD_BYTES / 1e6);
+  }
+
+  private void killLeader(Cluster cluster) throws InterruptedException {
+    Matcher leader = LEADER.matcher(tool(cluster, "TopicCommand --describe --topic defaults"));
+    if (!leader.find()) {
+      throw new IllegalStateException(cluster.peer.name() + " names no leader");
+    }
+    String load =
+        "--topic defaults --throughput %d --num-records %d --warmup-records %d"
+            .formatted(STEADY_RATE, 10 * STEADY_RATE, 3 * STEADY_RATE);
+    var result = CompletableFuture.supplyAsync(() -> produced(cluster, load));
+    TimeUnit.MILLISECONDS.sleep(BEFORE_KILL.toMillis());
+    long pid = cluster.peer.pids().get(Integer.parseInt(leader.group(1)) - 1);
+    Commands.signal("-KILL", List.of(pid));
+    add("leader killed: longest latency, ms", cluster, Double.parseDouble(result.join().group(2)));
+  }
+
+  private String tool(Cluster cluster, String line) {
+    return kafka.runTool((line + " --bootstrap-server " + cluster.servers).split(" ", -1));
+  }
+
+  private void add(String figure, Cluster cluster, double value) {
+    System.out.printf(Locale.ROOT, "%s: %s: %.1f%n", cluster.peer.name(), figure, value);
+    figures
+        .computeIfAbsent(figure, any -> new LinkedHashMap<>())
+        .computeIfAbsent(cluster.peer, any -> new ArrayList<>())
+        .add(value);
+  }
+
+  private void print() {
+    System.out.println("| Medians | Flotilla | Kafka, fsync | Ratio |\n|---|---|---|---|");
+    figures.forEach(
+        (figure, byPeer) -> {
+          if (byPeer.size() == 2) {
+            double ours = median(byPeer, flotilla);
+            double theirs = median(byPeer, kafka);
+            System.out.printf(
+                Locale.ROOT, "| %s | %.1f | %.1f | %.2f |%n", figure, ours, theirs, ours / theirs);
+          }
+        });
+  }
+
+  private static double median(Map<Peer, List<Double>> byPeer, Peer peer) {
+    return Spread.of(byPeer.getOrDefault(peer, List.of()).stream().mapToDouble(value -> value))
+        .median();
+  }
+}

@@ -184,8 +184,16 @@ class KafkaGroupsTest {
 
   @Test
   void aRegularExpressionThatIsInvalidOrHugeIsRefused() throws Exception {
+    List<String> refused =
+        List.of(
+            "(",
+            "((a{1000}){1000}){1000}",
+            "a{999}\\Q\\E{999}\\Q\\E{999}",
+            "(?:()()()){1000}", // Matching it overflows the stack.
+            "(?i)\u1c80", // Compiling these never ends.
+            "(?s-m)(?si:[a-\\x{2000}])");
     try (RawClient client = new RawClient(cluster.port(1))) {
-      for (String regex : List.of("(", "((a{1000}){1000}){1000}", "a{999}\\Q\\E{999}\\Q\\E{999}")) {
+      for (String regex : refused) {
         var join = new ConsumerGroupHeartbeatRequestData().setGroupId("regex").setMemberId("m");
         join.setRebalanceTimeoutMs(1_000).setSubscribedTopicRegex(regex);
         assertThat(client.call(1, join, ConsumerGroupHeartbeatResponseData.class).errorCode())

@@ -19,7 +19,9 @@ import java.util.Objects;
  */
 final class TopicRegexes {
   private static final int CHARS_MAX = 1_000;
-  private static final int PROGRAM_MAX = 10_000;
+
+  /** While it matches, RE2J may take a frame of the stack for each instruction. */
+  private static final int PROGRAM_MAX = 3_000;
 
   /** RE2J writes counted repetitions out, before the size of its program can be known. */
   private static final double EXPANDED_MAX = 200_000;
@@ -30,6 +32,11 @@ final class TopicRegexes {
 
   /** A counted repetition. After ) or \E it may repeat another one. */
   private static final Pattern COUNT = Pattern.compile("(\\)|\\\\E)?\\{(?:\\d*,)?(\\d+),?\\}");
+
+  private static final Pattern IGNORES_CASE = Pattern.compile("\\(\\?[a-zA-Z-]*i");
+
+  /** RE2J loops for ever when it folds the case of some of these: google/re2j, issue 168. */
+  private static final Pattern BEYOND_ASCII = Pattern.compile("[^\\x00-\\x7f]|\\\\x\\{");
 
   /** The matches among the topics below an id. Some may have been deleted since. */
   private record Matches(long belowId, ImmutableIntArray ids) {}
@@ -78,6 +85,9 @@ final class TopicRegexes {
 
   static Pattern compile(String regex) {
     require(regex.length() <= CHARS_MAX, "has more than " + CHARS_MAX + " characters");
+    require(
+        !IGNORES_CASE.matcher(regex).find() || !BEYOND_ASCII.matcher(regex).find(),
+        "ignores case, so it may have only ASCII characters, and no \\x{...}");
     double nested = 1;
     double single = 1;
     for (Matcher count = COUNT.matcher(regex); count.find(); ) {

@@ -5,6 +5,7 @@ import io.flotilla.node.broker.publish.RecordPublishApi.Outcome;
 import io.flotilla.node.broker.publish.RecordPublishApi.Part;
 import io.flotilla.node.broker.publish.RecordPublishApi.Request;
 import io.flotilla.node.broker.request.FieldChecks;
+import io.flotilla.node.broker.request.PartitionLookup;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.core.metadata.TopicInfo;
@@ -55,9 +56,10 @@ final class RecordAppend {
     this.part = part;
   }
 
-  void start(CompletableFuture<TopicInfo> topic) {
+  void start(PartitionLookup topics) {
     var unused =
-        topic
+        topics
+            .find(part.topic(), part.partition())
             .thenCompose(this::append)
             .exceptionally(thrown -> new Outcome(-1, -1, StatusMapper.rejection(thrown)))
             .thenAccept(

@@ -2,12 +2,13 @@ package io.flotilla.node.broker.publish;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.node.broker.access.Admission;
+import io.flotilla.node.broker.request.CallAccount;
 import io.flotilla.node.broker.request.PartitionLookup;
 import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Time;
 import io.flotilla.proto.types.v1.Operation;
-import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -72,15 +73,27 @@ public final class RecordPublishApi {
               new BatchAppend.Sender(
                   node, request.forwards ? context : context.onlyHere(), context.account(), true);
           var topics = new PartitionLookup(node.router(), context, Operation.OPERATION_WRITE);
-          List<RecordAppend> appends = new ArrayList<>();
-          for (Part part : request.parts) {
-            RecordAppend append = new RecordAppend(sender, proxies, request, part);
-            append.start(topics.find(part.topic, part.partition));
-            appends.add(append);
-          }
+          List<RecordAppend> appends =
+              request.parts.stream()
+                  .map(part -> new RecordAppend(sender, proxies, request, part))
+                  .toList();
+          start(appends.iterator(), topics, context.account());
           var unused = PeerCalls.all(appends.stream().map(one -> one.sent).toList()).thenRun(sent);
           return PeerCalls.all(appends.stream().map(one -> one.outcome).toList())
               .thenApply(outcomes -> new Published(outcomes, quota.delayMs()));
         });
+  }
+
+  /** Starts them in order, and in turns: each may have 16 MiB to decompress. */
+  private static void start(
+      Iterator<RecordAppend> appends, PartitionLookup topics, CallAccount account) {
+    long began = System.nanoTime();
+    while (appends.hasNext()) {
+      appends.next().start(topics);
+      if (appends.hasNext() && System.nanoTime() - began >= CallAccount.TURN_NANOS) {
+        account.execute(() -> start(appends, topics, account));
+        return;
+      }
+    }
   }
 }

@@ -135,7 +135,45 @@ final class RecordFetch {
     long spentMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
     long leftMs = Math.min(request.waitMs(), WAIT_MS_MAX) - spentMs;
     space.renew(leftMs <= 0);
-    boolean heard = read(spentMs >= RELAY_MS_MAX);
+    // Clients put the partitions that got nothing first. So the first partition decides whether
+    // this node or the others get the room.
+    if (relay == null || parts.get(0).local != null) {
+      readLocal();
+    }
+    RecordRelay others = relay;
+    step(
+        others == null
+            ? () -> endPass(true, leftMs)
+            : () -> readRelay(others, spentMs >= RELAY_MS_MAX, leftMs));
+  }
+
+  /** Queues a step of a pass. Other callers get turns between steps. */
+  private void step(Runnable task) {
+    serial.execute(
+        () -> {
+          if (!result.isDone()) {
+            task.run();
+          }
+        });
+  }
+
+  private void readLocal() {
+    parts.forEach(part -> step(part::readLocal));
+  }
+
+  private void readRelay(RecordRelay others, boolean late, long leftMs) {
+    others.drain();
+    boolean heard = others.isHeard() || late || space.left() == 0;
+    if (heard) {
+      readLocal();
+    }
+    step(() -> endPass(heard, leftMs));
+  }
+
+  /**
+   * @param heard false while other nodes must be waited for
+   */
+  private void endPass(boolean heard, long leftMs) {
     if (leaving.getAsBoolean()
         || context.account().isOver()
         || (heard && (leftMs <= 0 || isEnough()))) {
@@ -147,25 +185,6 @@ final class RecordFetch {
     cancelAlarm();
     alarm =
         CallThreads.after(leftMs > 0 ? Math.min(leftMs, CHECK_MS) : CHECK_MS, serial, this::pass);
-  }
-
-  /**
-   * Returns false while other nodes must be waited for. Clients put the partitions that got nothing
-   * first, so the first partition decides whether this node or the others get the room.
-   */
-  private boolean read(boolean relayIsLate) {
-    if (relay == null || parts.get(0).local != null) {
-      parts.forEach(RecordPart::readLocal);
-    }
-    if (relay == null) {
-      return true;
-    }
-    relay.drain();
-    if (!relay.isHeard() && !relayIsLate && space.left() > 0) {
-      return false;
-    }
-    parts.forEach(RecordPart::readLocal);
-    return true;
   }
 
   private boolean isEnough() {

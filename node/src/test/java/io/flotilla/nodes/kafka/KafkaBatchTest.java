@@ -29,6 +29,9 @@ import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.zip.GZIPOutputStream;
+import net.jpountz.lz4.LZ4FrameOutputStream;
+import net.jpountz.lz4.LZ4FrameOutputStream.BLOCKSIZE;
+import net.jpountz.lz4.LZ4FrameOutputStream.FLG.Bits;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
@@ -161,6 +164,41 @@ class KafkaBatchTest {
 
     assertThatThrownBy(() -> stored(Records.sealed(batch.flip())))
         .isInstanceOf(BadBatchException.class);
+  }
+
+  @Test
+  void lz4MayHaveNoEmptyBlockBecauseKafkasConsumerStopsThere() {
+    ByteBuffer valid = written("lz4", 3, 3).buffer();
+    int firstBlock = 61 + 7;
+    ByteBuffer batch = ByteBuffer.allocate(valid.limit() + 5);
+    batch.put(valid.slice(0, firstBlock)).put(new byte[] {1, 0, 0, 0, 0});
+    MemoryRecords records = Records.sealed(batch.put(valid.position(firstBlock)).flip());
+
+    assertThatThrownBy(() -> read(records)).hasMessageContaining("premature EOF");
+    assertThatThrownBy(() -> stored(records)).hasMessageContaining("an lz4 block is empty");
+  }
+
+  @Test
+  void anLz4FrameMayHaveItsSizeAndChecksums() throws IOException {
+    MemoryRecords plain = written("none", 4, 40_000);
+    ByteString bytes = ByteString.copyFrom(plain.buffer());
+    ByteArrayOutputStream batch = new ByteArrayOutputStream();
+    bytes.substring(0, 61).writeTo(batch);
+    try (var frame =
+        new LZ4FrameOutputStream(
+            batch,
+            BLOCKSIZE.SIZE_64KB,
+            bytes.size() - 61L,
+            Bits.BLOCK_INDEPENDENCE,
+            Bits.CONTENT_SIZE,
+            Bits.BLOCK_CHECKSUM,
+            Bits.CONTENT_CHECKSUM)) {
+      bytes.substring(61).writeTo(frame);
+    }
+    MemoryRecords records =
+        Records.sealed(ByteBuffer.wrap(batch.toByteArray()).putShort(21, (short) 3));
+
+    assertThat(thereAndBack(stored(records), 2)).isEqualTo(read(plain).tailMap(2L));
   }
 
   @Test

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.proto.v1.AdminServiceGrpc;
+import io.flotilla.proto.v1.AlterTopicRequest;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.PublishRequest;
 import java.nio.file.Path;
@@ -219,6 +221,16 @@ class KafkaSettingsTest {
     }
     assertThat(own("both")).isEqualTo(Map.of("flush.ms", "7"));
     assertThat(cluster.nodes.flotilla(0, "topic", "describe", "both")).contains("compress=false");
+  }
+
+  @Test
+  void aGrpcClientResetsAllSettingsThatOnlyKafkaHas() throws Exception {
+    create(topic("reset", Map.of("segment.ms", "5", "retention.ms", "3600000")));
+    var reset = AlterTopicRequest.newBuilder().setTopic("reset").addResetSettings("kafka_settings");
+
+    AdminServiceGrpc.newBlockingStub(cluster.nodes.channel(1)).alterTopic(reset.build());
+
+    assertThat(own("reset")).isEqualTo(Map.of("retention.ms", "3600000"));
   }
 
   @Test

@@ -131,7 +131,7 @@ public final class SettingRules {
         throw FlotillaException.invalid(
             "reset names \"" + name + "\"; the settings of a topic are " + names());
       }
-      if (change.getSet().hasField(field)) {
+      if (change.getSet().getAllFields().containsKey(field)) {
         throw FlotillaException.invalid(name + " is both in set and in reset");
       }
       after.clearField(field);

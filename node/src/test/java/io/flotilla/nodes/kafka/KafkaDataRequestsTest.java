@@ -217,13 +217,29 @@ class KafkaDataRequestsTest {
         .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
     assertThat(error(topic, numbered(id, 0, 0, ONE))).isEqualTo(Errors.NONE);
     assertThat(error(topic, numbered(id, 0, 1, ONE))).isEqualTo(Errors.NONE);
-    assertThat(error(topic, numbered(newProducer(), 0, 77, ONE)))
-        .as("a forgotten producer goes on")
-        .isEqualTo(Errors.NONE);
+  }
+
+  @Test
+  void aFirstBatchThatIsStillAtAFormerLeaderIsNotOvertaken() throws IOException {
+    long id = newProducer();
+
+    assertThat(error(topic, numbered(id, 0, 1, ONE))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+
+    assertThat(send(client, topic, numbered(id, 0, 0, ONE)).baseOffset()).isZero();
+    assertThat(send(client, topic, numbered(id, 0, 1, ONE)).baseOffset()).isOne();
+  }
+
+  @Test
+  void aForgottenProducerGoesOnAfterOneRetry() throws IOException {
+    long id = newProducer();
+
+    assertThat(error(topic, numbered(id, 0, 77, ONE))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(error(topic, numbered(id, 0, 77, ONE))).isEqualTo(Errors.NONE);
   }
 
   @Test
   void aProducerOfAnotherClusterGoesOnWithoutDuplicates() throws IOException {
+    assertThat(error(topic, numbered(1_000, 3, 40, ONE))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     for (int sequence : List.of(40, 40, 41)) {
       assertThat(send(client, topic, numbered(1_000, 3, sequence, ONE)).baseOffset())
           .isEqualTo(sequence - 40);

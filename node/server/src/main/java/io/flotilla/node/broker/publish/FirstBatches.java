@@ -22,6 +22,17 @@ final class FirstBatches {
 
   private static final int HALF_RANGE = 1 << 30;
 
+  /** Whether a lower sequence of a batch's producer may be unanswered, or may have failed. */
+  enum Lower {
+    NO,
+    /**
+     * It may be on its way to a former leader. Clients repeat their lowest open batch first, so a
+     * second attempt shows that there is none.
+     */
+    ELSEWHERE,
+    HERE
+  }
+
   private record Key(PartitionId partition, long producerId, int epoch) {}
 
   private record Unacknowledged(int sequence, long sentNanos) {}
@@ -40,8 +51,8 @@ final class FirstBatches {
     this.overflowNanos = time.nanos() - KEEP_NANOS;
   }
 
-  /** Records an attempt. Returns whether a lower sequence may be unanswered, or have failed. */
-  synchronized boolean follows(PartitionId partition, KafkaBatch batch) {
+  /** Records an attempt. */
+  synchronized Lower attempt(PartitionId partition, KafkaBatch batch) {
     long now = time.nanos();
     for (var oldest = lowest.values().iterator();
         oldest.hasNext() && now - oldest.next().sentNanos >= KEEP_NANOS; ) {
@@ -52,7 +63,7 @@ final class FirstBatches {
     Unacknowledged earlier = lowest.get(key);
     int distance = earlier == null ? 0 : (sequence - earlier.sequence) & Integer.MAX_VALUE;
     if (distance > 0 && distance < HALF_RANGE) {
-      return true;
+      return Lower.HERE;
     }
     lowest.remove(key);
     if (lowest.size() < TRACKED_MAX) {
@@ -60,7 +71,13 @@ final class FirstBatches {
     } else {
       overflowNanos = now;
     }
-    return sequence != 0 && now - overflowNanos < KEEP_NANOS;
+    if (sequence == 0) {
+      return Lower.NO;
+    }
+    if (now - overflowNanos < KEEP_NANOS) {
+      return Lower.HERE;
+    }
+    return earlier != null && distance == 0 ? Lower.NO : Lower.ELSEWHERE;
   }
 
   /** The partition knows the producer now. */

@@ -47,6 +47,7 @@ final class RecordAppend {
   private final Part part;
   private TraceSpan span = TraceSpan.NONE;
   private volatile boolean forwarded;
+  private volatile FirstBatches.Lower lower = FirstBatches.Lower.NO;
 
   RecordAppend(BatchAppend.Sender sender, PublishProxies proxies, Request request, Part part) {
     this.sender = sender;
@@ -61,12 +62,22 @@ final class RecordAppend {
         topics
             .find(part.topic(), part.partition())
             .thenCompose(this::append)
-            .exceptionally(thrown -> new Outcome(-1, -1, StatusMapper.rejection(thrown)))
+            .exceptionally(thrown -> new Outcome(-1, -1, forClient(StatusMapper.rejection(thrown))))
             .thenAccept(
                 done -> {
                   sent.complete(true);
                   outcome.complete(done);
                 });
+  }
+
+  /** The partition may just have forgotten the producer. A gap would be fatal for librdkafka. */
+  private FlotillaException forClient(FlotillaException why) {
+    return lower == FirstBatches.Lower.ELSEWHERE
+            && why.reason() == ErrorReason.ERROR_REASON_SEQUENCE_GAP
+            && "0".equals(why.metadata().get("expected_sequence"))
+        ? FlotillaException.notLeader(
+            "the partition does not know this producer yet: send its oldest open batch again", null)
+        : why;
   }
 
   private CompletableFuture<Outcome> append(TopicInfo topic) {
@@ -108,10 +119,11 @@ final class RecordAppend {
                   records.producerId(), records.producerEpoch(), context.caller().owner()));
       PublishChecks.session(producer);
       FieldChecks.notNegative("the batch's sequence", records.firstSequence());
+      lower = request.session().firstBatches.attempt(id, records);
       batch
           .setProducer(producer)
           .setFirstSequence(records.firstSequence())
-          .setKnownProducerOnly(request.session().firstBatches.follows(id, records));
+          .setKnownProducerOnly(lower != FirstBatches.Lower.NO);
     }
     return batch.build();
   }

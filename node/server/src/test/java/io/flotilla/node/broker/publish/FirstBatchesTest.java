@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.batch.KafkaBatch;
+import io.flotilla.node.broker.publish.FirstBatches.Lower;
 import io.flotilla.node.model.ManualTime;
 import io.flotilla.node.model.PartitionId;
 import java.nio.ByteBuffer;
@@ -23,28 +24,34 @@ class FirstBatchesTest {
     return new KafkaBatch(ByteString.copyFrom(header.putLong(43, producerId).putInt(53, sequence)));
   }
 
-  private boolean follows(long producerId, int sequence) {
-    return batches.follows(PARTITION, batch(producerId, sequence));
+  private Lower attempt(long producerId, int sequence) {
+    return batches.attempt(PARTITION, batch(producerId, sequence));
   }
 
   @Test
   void aBatchFollowsALowerOneUntilOneIsAcknowledgedOrItIsOld() {
-    assertThat(List.of(follows(1, Integer.MAX_VALUE), follows(1, 3), follows(2, 3)))
-        .containsExactly(false, true, false);
+    assertThat(List.of(attempt(1, Integer.MAX_VALUE), attempt(1, 3), attempt(2, 3)))
+        .containsExactly(Lower.ELSEWHERE, Lower.HERE, Lower.ELSEWHERE);
 
     batches.acknowledged(PARTITION, batch(1, Integer.MAX_VALUE));
-    assertThat(List.of(follows(1, 5), follows(2, 5))).containsExactly(false, true);
+    assertThat(List.of(attempt(1, 5), attempt(2, 5))).containsExactly(Lower.ELSEWHERE, Lower.HERE);
 
     time.pass(Duration.ofMinutes(3));
-    assertThat(follows(2, 5)).isFalse();
+    assertThat(attempt(2, 5)).isEqualTo(Lower.ELSEWHERE);
+  }
+
+  @Test
+  void onlySequenceZeroOrARepeatedBatchMayBeFirst() {
+    assertThat(List.of(attempt(1, 0), attempt(2, 7), attempt(2, 4), attempt(2, 4)))
+        .containsExactly(Lower.NO, Lower.ELSEWHERE, Lower.ELSEWHERE, Lower.NO);
   }
 
   @Test
   void beyondTheLimitOnlySequenceZeroMayBeFirst() {
     for (int id = 1; id <= FirstBatches.TRACKED_MAX; id++) {
-      assertThat(follows(id, 7)).isFalse();
+      assertThat(attempt(id, 7)).isEqualTo(Lower.ELSEWHERE);
     }
 
-    assertThat(List.of(follows(9_999, 0), follows(9_999, 1))).containsExactly(false, true);
+    assertThat(List.of(attempt(9_999, 0), attempt(9_999, 1))).containsExactly(Lower.NO, Lower.HERE);
   }
 }

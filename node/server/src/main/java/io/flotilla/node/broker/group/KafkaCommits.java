@@ -11,6 +11,7 @@ import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
 import io.flotilla.proto.internal.v1.KafkaOffsets;
+import io.flotilla.proto.state.v1.CommitOffset;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetState;
@@ -58,17 +59,24 @@ record KafkaCommits(Router router, KafkaCalls calls, OffsetRouting offsets) {
               commits.keySet().removeAll(parts.failures.keySet());
               var commit =
                   new Commit(
-                      sender, commits, parts, forward, context.asking(OffsetParts.ANSWER_MAX));
+                      sender,
+                      commits,
+                      parts,
+                      forward,
+                      false,
+                      context.asking(OffsetParts.ANSWER_MAX));
               return attempt(commit, List.copyOf(commits.keySet()), true)
                   .thenApply(done -> parts.results());
             });
   }
 
+  /** Unless {@code rewinds} is set, the partitions ignore offsets below their committed ones. */
   private record Commit(
       KafkaCallRequest sender,
       Map<PartitionId, OffsetState> states,
       OffsetParts parts,
       boolean forward,
+      boolean rewinds,
       RequestContext context) {}
 
   /**
@@ -93,6 +101,7 @@ record KafkaCommits(Router router, KafkaCalls calls, OffsetRouting offsets) {
       }
     }
     Map<PartitionId, RestoreGroup> fenced = new ConcurrentHashMap<>();
+    Set<PartitionId> lower = ConcurrentHashMap.newKeySet();
     return calls
         .call(request, commit.forward, commit.context)
         .thenCompose(
@@ -100,13 +109,34 @@ record KafkaCommits(Router router, KafkaCalls calls, OffsetRouting offsets) {
                 OffsetParts.inSteps(
                     updates(commit, ids, permit),
                     commit.context,
-                    some -> write(commit, some, fenced)))
+                    some -> write(commit, some, fenced, lower)))
         .thenCompose(
             done ->
                 first && !fenced.isEmpty()
                     ? report(commit, fenced)
                         .thenCompose(told -> attempt(commit, List.copyOf(fenced.keySet()), false))
-                    : CompletableFuture.completedFuture(null));
+                    : CompletableFuture.completedFuture(null))
+        .thenCompose(done -> rewind(commit, List.copyOf(lower)));
+  }
+
+  /**
+   * A lower offset may come late from a former coordinator, and must not undo the commits of the
+   * next one. So it is written only after a majority has confirmed the coordinator, as for a fetch.
+   */
+  private CompletableFuture<Void> rewind(Commit commit, List<PartitionId> ids) {
+    if (ids.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    var confirm =
+        KafkaCallRequest.newBuilder()
+            .setGroup(commit.sender.getGroup())
+            .setFetch(KafkaOffsets.getDefaultInstance());
+    var again =
+        new Commit(
+            commit.sender, commit.states, commit.parts, commit.forward, true, commit.context);
+    return calls
+        .call(confirm, commit.forward, commit.context)
+        .thenCompose(leads -> attempt(again, ids, true));
   }
 
   private static List<OffsetUpdate> updates(
@@ -120,6 +150,7 @@ record KafkaCommits(Router router, KafkaCalls calls, OffsetRouting offsets) {
           .getCommitBuilder()
           .setOffset(state.getOffset())
           .setKafka(state.getKafka())
+          .setForwardOnly(!commit.rewinds)
           .setOrder(permit.getOrder());
       if (command.getGeneration() == 0) {
         commit.parts.failures.put(
@@ -132,7 +163,10 @@ record KafkaCommits(Router router, KafkaCalls calls, OffsetRouting offsets) {
   }
 
   private CompletableFuture<Void> write(
-      Commit commit, List<OffsetUpdate> updates, Map<PartitionId, RestoreGroup> fenced) {
+      Commit commit,
+      List<OffsetUpdate> updates,
+      Map<PartitionId, RestoreGroup> fenced,
+      Set<PartitionId> lower) {
     return offsets
         .updateAll(updates, commit.context)
         .thenAccept(
@@ -141,6 +175,9 @@ record KafkaCommits(Router router, KafkaCalls calls, OffsetRouting offsets) {
                 FlotillaException why = OffsetParts.failure(results.get(update.id()));
                 if (why == null) {
                   commit.parts.failures.remove(update.id());
+                  if (wasTooLow(update, Objects.requireNonNull(results.get(update.id())))) {
+                    lower.add(update.id());
+                  }
                 } else if (why.metadata().containsKey("generation")) {
                   fenced.put(update.id(), report(update, why));
                   commit.parts.failures.put(
@@ -151,6 +188,15 @@ record KafkaCommits(Router router, KafkaCalls calls, OffsetRouting offsets) {
                 }
               }
             });
+  }
+
+  private static boolean wasTooLow(OffsetUpdate update, OffsetRouting.Result result) {
+    CommitOffset sent = update.command().getCommit();
+    OffsetState stored = Objects.requireNonNull(result.outcome()).getCommittedOffset();
+    boolean superseded =
+        stored.getOrder().getCommitterId() == sent.getOrder().getCommitterId()
+            && stored.getOrder().getSequence() >= sent.getOrder().getSequence();
+    return sent.getForwardOnly() && sent.getOffset() < stored.getOffset() && !superseded;
   }
 
   private static RestoreGroup report(OffsetUpdate update, FlotillaException fenced) {

@@ -162,6 +162,11 @@ final class CommittedOffsetTable {
     }
     OffsetState.Builder next =
         now == null ? OffsetState.newBuilder() : inGeneration(now, command.getGeneration());
+    if (commit.hasKafka() && commit.getForwardOnly() && offset < next.getOffset()) {
+      return AppendOutcome.newBuilder()
+          .setCommittedOffset(next)
+          .build(); // Its metadata is old, too.
+    }
     if (commit.hasOrder()) {
       if (isSuperseded(commit.getOrder(), next.getOrder())) {
         return AppendOutcome.newBuilder().setCommittedOffset(next).build();

@@ -166,6 +166,19 @@ class CommittedOffsetsTest {
   }
 
   @Test
+  void aLateCommitOfAFormerKafkaCoordinatorChangesNothing() {
+    var newer = commit(1, 9);
+    newer.getCommitBuilder().setForwardOnly(true).getKafkaBuilder().setMetadata("newer");
+    newer.getCommitBuilder().getOrderBuilder().setCommitterId(78).setSequence(1);
+    var stored = apply(newer).getCommittedOffset();
+    var late = commit(1, 4);
+    late.getCommitBuilder().setForwardOnly(true).getKafkaBuilder().setMetadata("late");
+    late.getCommitBuilder().getOrderBuilder().setCommitterId(77).setSequence(50);
+
+    assertThat(apply(late).getCommittedOffset()).isEqualTo(stored);
+  }
+
+  @Test
   void sequencesStartAgainWithAnotherCommitterOrGeneration() {
     commitInOrder(1, 77, 50, 9);
     assertThat(commitInOrder(1, 78, 2, 3)).isEqualTo(3);

@@ -206,7 +206,8 @@ class KafkaGroupsTest {
   void aTransactionalProducerFailsAtOnce() {
     try (var producer = cluster.producer("transactional.id", "x")) {
       assertThatThrownBy(producer::initTransactions)
-          .hasStackTraceContaining("does not support transactions yet");
+          .hasStackTraceContaining("does not support transactions yet")
+          .hasStackTraceContaining("processing.guarantee=at_least_once");
     }
   }
 }

@@ -73,7 +73,8 @@ record FindCoordinator(KafkaGroupApi groups, TopologyApi topology) {
         ? failed(
             key,
             Errors.CLUSTER_AUTHORIZATION_FAILED,
-            "Flotilla does not support transactions yet: remove transactional.id")
+            "Flotilla does not support transactions yet: remove transactional.id; in Kafka Streams,"
+                + " set processing.guarantee=at_least_once")
         : failed(key, Errors.INVALID_REQUEST, "there are no coordinators of type " + type);
   }
 

@@ -1,0 +1,178 @@
+package io.flotilla.cluster.ecosystem;
+
+import static io.flotilla.cluster.ecosystem.Programs.SOON;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.flotilla.cluster.harness.Await;
+import io.flotilla.cluster.harness.TestCluster;
+import io.flotilla.cluster.harness.Typed;
+import io.flotilla.node.config.FreePorts;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Kafka Connect in distributed mode keeps its state in Flotilla, and runs Debezium. */
+@Tag("campaign")
+class DebeziumTest {
+
+  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final String TOPIC = "shop.public.customers";
+
+  @RegisterExtension static final TestCluster cluster = TestCluster.of(1).withKafka();
+  @RegisterExtension final Programs programs = new Programs();
+
+  private final Clients flotilla = Clients.of(cluster.kafkaServers());
+  private final HttpClient http = HttpClient.newHttpClient();
+  private final int restPort = FreePorts.take();
+
+  @Test
+  void aRestartedWorkerContinuesAfterTheSnapshotAndTheChanges() throws Exception {
+    Postgres postgres = Postgres.start(programs);
+    postgres.sql("create table customers (id int primary key, name text)");
+    postgres.sql("insert into customers select n, 'first' from generate_series(1, 200) n");
+    configureWorker();
+    Typed worker = startWorker();
+    createConnector(postgres);
+    List<String> expected = new ArrayList<>();
+    IntStream.rangeClosed(1, 200).forEach(id -> expected.add(id + " r first"));
+    awaitChanges(expected);
+
+    postgres.sql("update customers set name = 'second' where id = 1");
+    postgres.sql("delete from customers where id = 2");
+    postgres.sql("insert into customers values (201, 'new')");
+    expected.addAll(List.of("1 u second", "2 d ", "2 tombstone", "201 c new"));
+    awaitChanges(expected);
+    flotilla.readUntil("__debezium-heartbeat.shop", heartbeats -> !heartbeats.isEmpty());
+    assertThat(worker.said()).doesNotContain("] ERROR ");
+
+    worker.stop(SOON);
+    cluster.restart(1);
+    cluster.awaitReady();
+    postgres.sql("update customers set name = 'third' where id = 1");
+    Typed restarted = startWorker();
+    postgres.sql("insert into customers values (202, 'newer')");
+
+    // Without its stored offsets, the connector would take a second snapshot.
+    expected.addAll(List.of("1 u third", "202 c newer"));
+    awaitChanges(expected);
+    Await.until(
+        "the task's status is stored",
+        SOON,
+        () -> get("/connectors/shop/status").at("/tasks/0/state").asText().equals("RUNNING"));
+    assertThat(get("/connectors/shop/offsets").at("/offsets/0/offset/lsn").asLong()).isPositive();
+    assertThat(flotilla.setting("connect-offsets", "cleanup.policy")).isEqualTo("compact");
+    assertThat(restarted.said()).doesNotContain("] ERROR ");
+  }
+
+  private void configureWorker() throws IOException {
+    programs.installKafka(Jars.KAFKA);
+    Path plugins = Files.createDirectory(programs.folder().resolve("plugins"));
+    Files.createSymbolicLink(plugins.resolve("debezium"), Jars.DEBEZIUM.folder());
+    programs.write(
+        "worker.properties",
+        """
+        bootstrap.servers=%s
+        group.id=connect
+        listeners=http://127.0.0.1:%d
+        plugin.path=%s
+        plugin.discovery=service_load
+        key.converter=org.apache.kafka.connect.json.JsonConverter
+        value.converter=org.apache.kafka.connect.json.JsonConverter
+        config.storage.topic=connect-configs
+        offset.storage.topic=connect-offsets
+        status.storage.topic=connect-status
+        config.storage.replication.factor=-1
+        offset.storage.replication.factor=-1
+        status.storage.replication.factor=-1
+        """
+            .formatted(cluster.kafkaServers(), restPort, plugins));
+  }
+
+  private Typed startWorker() {
+    Typed worker = programs.start("connect-distributed.sh worker.properties");
+    Await.until(
+        "the worker is healthy",
+        SOON,
+        () -> {
+          assertThat(worker.isAlive()).as("the worker runs").isTrue();
+          try {
+            return send(request("/health")).statusCode() == 200;
+          } catch (ConnectException notYet) {
+            return false;
+          }
+        });
+    return worker;
+  }
+
+  private void createConnector(Postgres postgres) throws Exception {
+    String config =
+        """
+        {
+          "connector.class": "io.debezium.connector.postgresql.PostgresConnector",
+          "plugin.name": "pgoutput",
+          "database.hostname": "127.0.0.1",
+          "database.port": "%d",
+          "database.user": "postgres",
+          "database.dbname": "postgres",
+          "topic.prefix": "shop",
+          "heartbeat.interval.ms": "1000",
+          "topic.creation.default.partitions": "3",
+          "topic.creation.default.replication.factor": "-1"
+        }
+        """
+            .formatted(postgres.port());
+    HttpResponse<String> created =
+        send(
+            request("/connectors/shop/config")
+                .header("Content-Type", "application/json")
+                .PUT(HttpRequest.BodyPublishers.ofString(config)));
+    assertThat(created.statusCode()).as(created.body()).isEqualTo(201);
+  }
+
+  /** The topic has these changes and no others, and those of each row are in order. */
+  private void awaitChanges(List<String> expected) throws IOException {
+    List<String> changes = new ArrayList<>();
+    for (var record : flotilla.readUntil(TOPIC, read -> read.size() >= expected.size())) {
+      String id = JSON.readTree(record.key()).at("/payload/id").asText();
+      if (record.value() == null) {
+        changes.add(id + " tombstone");
+      } else {
+        JsonNode change = JSON.readTree(record.value()).path("payload");
+        changes.add(
+            id + " " + change.path("op").asText() + " " + change.at("/after/name").asText());
+      }
+    }
+    assertThat(byRow(changes)).isEqualTo(byRow(expected));
+  }
+
+  private static Map<String, List<String>> byRow(List<String> changes) {
+    return changes.stream().collect(Collectors.groupingBy(change -> change.split(" ", 2)[0]));
+  }
+
+  private JsonNode get(String path) throws Exception {
+    return JSON.readTree(send(request(path)).body());
+  }
+
+  private HttpRequest.Builder request(String path) {
+    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + restPort + path)).timeout(SOON);
+  }
+
+  private HttpResponse<String> send(HttpRequest.Builder request) throws Exception {
+    return http.send(request.build(), HttpResponse.BodyHandlers.ofString());
+  }
+}

@@ -1,0 +1,152 @@
+package io.flotilla.cluster.ecosystem;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.cluster.harness.Script;
+import io.flotilla.cluster.harness.Typed;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+
+/**
+ * Runs command lines in a folder, with Kafka's scripts on the path. Maven has Kafka's jars but not
+ * its scripts, so each script here only starts the same main class. After a test, it stops what
+ * still runs. After a failure, it prints the end of each output first. Not thread-safe.
+ */
+final class Programs implements BeforeEachCallback, AfterEachCallback {
+
+  static final Duration SOON = Duration.ofMinutes(2);
+
+  private static final int LINES_SHOWN = 60;
+  private static final String JAVA =
+      "\"$JAVA_HOME/bin/java\" -Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC";
+  private static final Map<String, String> SCRIPTS =
+      Map.of(
+          "kafka-storage.sh", "kafka.tools.StorageTool",
+          "kafka-server-start.sh", "kafka.Kafka",
+          "kafka-configs.sh", "kafka.admin.ConfigCommand",
+          "kafka-topics.sh", "org.apache.kafka.tools.TopicCommand",
+          "kafka-acls.sh", "org.apache.kafka.tools.AclCommand",
+          "kafka-get-offsets.sh", "org.apache.kafka.tools.GetOffsetShell",
+          "kafka-console-consumer.sh", "org.apache.kafka.tools.consumer.ConsoleConsumer",
+          "kafka-consumer-groups.sh", "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
+          "connect-distributed.sh", "org.apache.kafka.connect.cli.ConnectDistributed",
+          "connect-mirror-maker.sh", "org.apache.kafka.connect.mirror.MirrorMaker");
+  private static final String LOGGING =
+      """
+      status = error
+      appender.out.type = Console
+      appender.out.name = out
+      appender.out.layout.type = PatternLayout
+      appender.out.layout.pattern = [%d] %p %m (%c)%n
+      rootLogger.level = warn
+      rootLogger.appenderRef.out.ref = out
+      """;
+
+  private final Deque<Typed> started = new ArrayDeque<>();
+  private @Nullable Path folder;
+
+  @Override
+  public void beforeEach(ExtensionContext context) throws IOException {
+    // PostgreSQL runs as another user, and must reach its own folder in here.
+    folder = Files.createTempDirectory("flotilla-programs-");
+    Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx--x--x"));
+    write("log4j2.properties", LOGGING);
+  }
+
+  Path folder() {
+    return Objects.requireNonNull(folder, "no test is running");
+  }
+
+  void write(String file, String text) throws IOException {
+    Files.writeString(folder().resolve(file), text);
+  }
+
+  /** Puts Kafka's scripts on the path. They run with these jars. */
+  void installKafka(Jars... jars) throws IOException {
+    List<String> classPath = new ArrayList<>();
+    for (Jars each : jars) {
+      classPath.add(each.classPath());
+    }
+    for (Map.Entry<String, String> script : SCRIPTS.entrySet()) {
+      install(script.getKey(), String.join(":", classPath), script.getValue());
+    }
+  }
+
+  /** Compiles a program from beside the pom of its jars. Its name is then a command. */
+  void compile(Jars jars, String program) throws IOException {
+    String classPath = jars.classPath();
+    run(
+        "\"$JAVA_HOME/bin/javac\" -J-XX:TieredStopAtLevel=1 -proc:none -d classes -cp '%s' '%s'"
+            .formatted(classPath, jars.file(program + ".java")));
+    install(program, "classes:" + classPath, program);
+  }
+
+  private void install(String name, String classPath, String main) throws IOException {
+    write(
+        name,
+        """
+        #!/bin/sh
+        exec %s -Dlog4j2.configurationFile=log4j2.properties \\
+          -Dorg.slf4j.simpleLogger.defaultLogLevel=warn -cp '%s' %s "$@"
+        """
+            .formatted(JAVA, classPath, main));
+    Files.setPosixFilePermissions(
+        folder().resolve(name), PosixFilePermissions.fromString("rwx------"));
+  }
+
+  /** Starts a command and does not wait. */
+  Typed start(String command) {
+    Typed typed = type(command);
+    started.push(typed);
+    return typed;
+  }
+
+  /** Runs a command that must succeed, and returns its output. */
+  String run(String command) {
+    try (Typed typed = type(command)) {
+      assertThat(typed.awaitEnd(SOON)).as(() -> command + "\n" + typed.said()).isZero();
+      return typed.said();
+    }
+  }
+
+  /** Runs a command that must fail, and returns its output. */
+  String fail(String command) {
+    try (Typed typed = type(command)) {
+      assertThat(typed.awaitEnd(SOON)).as(() -> command + "\n" + typed.said()).isNotZero();
+      return typed.said();
+    }
+  }
+
+  private Typed type(String command) {
+    return Typed.in(folder(), Map.of("PATH", folder() + ":" + System.getenv("PATH")), command);
+  }
+
+  @Override
+  public void afterEach(ExtensionContext context) {
+    while (!started.isEmpty()) {
+      try (Typed typed = started.pop()) {
+        if (context.getExecutionException().isPresent()) {
+          List<String> lines =
+              typed.said().lines().filter(line -> !line.startsWith("\tat ")).toList();
+          System.out.println("=== the end of the output of process " + typed.pid());
+          lines.stream().skip(Math.max(0, lines.size() - LINES_SHOWN)).forEach(System.out::println);
+        }
+      }
+    }
+    Script.Result removed = Script.in(Path.of("/")).run(SOON, "rm", "-rf", folder().toString());
+    assertThat(removed.exitCode()).as(removed.output()).isZero();
+  }
+}

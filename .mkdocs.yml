@@ -64,9 +64,10 @@ nav:
       - coding/from-kafka.md
   - Kafka clients:
       - kafka/addresses.md
-      - kafka/security.md
-      - kafka/topics.md
       - kafka/groups.md
+      - kafka/topics.md
+      - kafka/security.md
+      - kafka/reference.md
   - Operating:
       - operating/install.md
       - operating/docker.md

@@ -105,7 +105,10 @@ public final class Replica {
    */
   public CompletableFuture<Void> readBarrier() {
     try {
-      return submit(Message.EMPTY, RaftClientRequest.readRequestType()).thenApply(reply -> null);
+      var read = submit(Message.EMPTY, RaftClientRequest.readRequestType());
+      // Ratis completes reads while it iterates over them, and a callback may start the next one.
+      return (read.isDone() ? read : read.whenCompleteAsync((reply, fault) -> {}))
+          .thenApply(reply -> null);
     } catch (RuntimeException e) { // Ratis 3.3.0 has no connection yet to a new leader.
       return CompletableFuture.failedFuture(e);
     }

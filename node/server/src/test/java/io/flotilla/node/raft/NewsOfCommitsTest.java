@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -62,6 +63,21 @@ class NewsOfCommitsTest {
 
       assertThat(replica.readBarrier()).succeedsWithin(WITHOUT_HEARTBEAT);
       assertThat(asked.counted()).isEqualTo(count);
+    }
+  }
+
+  /** Ratis completes barriers while it iterates over them, so a callback there may not add one. */
+  @Test
+  void theCallbackOfAReadBarrierDoesNotRunInsideRatis() throws Exception {
+    for (int i = 0; i < ENTRIES / 5; i++) {
+      nodes.count();
+      Replica replica =
+          Objects.requireNonNull(nodes.node(1 + i % NODES).host.replica(RaftNodes.GROUP));
+
+      var callers = replica.readBarrier().thenApply(done -> new Throwable().getStackTrace());
+
+      assertThat(callers.get(WITHOUT_HEARTBEAT.toMillis(), TimeUnit.MILLISECONDS))
+          .noneMatch(caller -> caller.getClassName().startsWith("org.apache.ratis."));
     }
   }
 }

@@ -2,6 +2,7 @@ package io.flotilla.node.broker.topic;
 
 import io.flotilla.node.broker.access.Admission;
 import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.broker.request.Retrying;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.SettingRules;
@@ -54,11 +55,16 @@ public final class CatalogApi {
     this.collector = new ReplicaCollector(router, self);
   }
 
-  /** The metadata with all changes that were made before the call. Completes on a call thread. */
+  /**
+   * The metadata with all changes that were made before the call. Waits during an election.
+   * Completes on a call thread.
+   */
   public CompletableFuture<View> read(Admission call) {
     return call.serveParts(
         (context, quota) ->
-            router.topics().fresh(context.account()).thenApply(image -> new View(image, context)));
+            new Retrying(context, true)
+                .run(() -> router.topics().fresh(context.account()))
+                .thenApply(image -> new View(image, context)));
   }
 
   /** The metadata at one revision, as far as one caller may see it. Thread-safe. */

@@ -1,0 +1,43 @@
+package io.flotilla.nodes.kafka;
+
+/**
+ * A small program in {@code src/test/kafka-clients} that uses somebody else's Kafka client. All
+ * take the same arguments:
+ *
+ * <ul>
+ *   <li>{@code produce TOPIC CODEC...} writes key-0 to key-9 with each codec. The value is 200
+ *       times "v", and the header "codec" names the codec.
+ *   <li>{@code consume TOPIC COUNT} reads in the group TOPIC, and commits.
+ *   <li>{@code read TOPIC COUNT OFFSET} reads partition 0.
+ * </ul>
+ *
+ * <p>They print {@code PARTITION OFFSET KEY VALUE codec=CODEC} for each record. They connect to
+ * $SERVERS. If $MECHANISM is set, they trust $CA and log in with $NAME and $TOKEN.
+ *
+ * @param probe fails if a tool is missing
+ * @param install runs once, in a copy of the programs' folder
+ */
+record OtherClient(String name, String codecs, String probe, String install, String command) {
+  private static final String ALL = "none gzip snappy lz4 zstd";
+
+  /** A Python with the clients from conda-forge. {@code .ci/run night} installs it. */
+  private static final String PYTHON = "\"${KAFKA_CLIENTS_PYTHON:-python3}\"";
+
+  static OtherClient confluent(String protocol) {
+    return new OtherClient(
+        "confluent-" + protocol,
+        ALL,
+        PYTHON + " -c 'import confluent_kafka'",
+        "",
+        "PROTOCOL=" + protocol + " " + PYTHON + " with_confluent.py");
+  }
+
+  static OtherClient kafkaJs() {
+    return new OtherClient(
+        "kafkajs",
+        "none gzip",
+        "command -v npm",
+        "npm ci --prefer-offline --no-audit",
+        "node kafkajs.mjs");
+  }
+}

@@ -1,0 +1,120 @@
+package io.flotilla.nodes.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.nodes.fixture.LocalCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The cluster is recovered from a node that missed the latest generations of two Kafka groups.
+ * Their committed offsets survive on another node, in a partition with one replica.
+ */
+@Tag("campaign")
+class KafkaRecoveryTest {
+  private static final Duration SOON = Duration.ofSeconds(60);
+  private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+
+  /** Each group is named after its protocol. */
+  private static final List<String> GROUPS = List.of("classic", "consumer");
+
+  @TempDir Path folder;
+  private KafkaCluster cluster;
+  private int holder;
+  private int outdated;
+
+  @BeforeEach
+  void publishThreeRecords() throws Exception {
+    cluster = new KafkaCluster(3, folder);
+    cluster.nodes.flotilla(0, "topic", "create", "orders", "--partitions", "1", "--replicas", "1");
+    try (var producer = cluster.producer()) {
+      for (String value : List.of("first", "second", "third")) {
+        producer.send(new ProducerRecord<>("orders", value)).get();
+      }
+    }
+    holder = Records.leader(cluster, "orders", 1, 2, 3);
+    outdated = holder % 3 + 1;
+  }
+
+  @AfterEach
+  void close() {
+    cluster.close();
+  }
+
+  @Test
+  void groupsContinueAfterTheirCoordinatorsWereRolledBack() throws Exception {
+    eachGroupReadsAndCommits("first");
+    cluster.nodes.stop(outdated);
+    eachGroupReadsAndCommits("second");
+
+    recoverFromTheOutdatedNode();
+
+    eachGroupHasCommitted(2);
+    eachGroupReadsAndCommits("third");
+    eachGroupHasCommitted(3);
+  }
+
+  private void recoverFromTheOutdatedNode() throws Exception {
+    LocalCluster nodes = cluster.nodes;
+    int third = outdated % 3 + 1;
+    List.of(holder, third).forEach(nodes::stop);
+    CompletableFuture<Void> starting = nodes.begin(outdated);
+    await()
+        .atMost(SOON)
+        .ignoreExceptions()
+        .untilAsserted(
+            () ->
+                assertThat(nodes.flotilla(3, "cluster", "recover", "--dry-run"))
+                    .contains("Consumer groups may lose their members"));
+    nodes.flotilla(0, "cluster", "recover", "--give-up", holder + "," + third);
+    CompletableFuture.allOf(starting, nodes.begin(holder), nodes.begin(third))
+        .get(SOON.toSeconds(), TimeUnit.SECONDS);
+  }
+
+  /** A new member joins, gets this record first, commits it, and leaves. */
+  private void eachGroupReadsAndCommits(String value) {
+    for (String group : GROUPS) {
+      try (var member =
+          cluster.consumer(
+              "group.id",
+              group,
+              "group.protocol",
+              group,
+              "auto.offset.reset",
+              "earliest",
+              "enable.auto.commit",
+              false,
+              "max.poll.records",
+              1)) {
+        member.subscribe(List.of("orders"));
+        assertThat(Records.poll(member, 1).get(0).value()).as(group).isEqualTo(value);
+        member.commitSync();
+      }
+    }
+  }
+
+  /** The first answer must be right: "no offset" would make a consumer skip or repeat records. */
+  private void eachGroupHasCommitted(long offset) throws Exception {
+    try (Admin admin = cluster.admin()) {
+      for (String group : GROUPS) {
+        assertThat(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get())
+            .as(group)
+            .containsExactly(Map.entry(ORDERS, new OffsetAndMetadata(offset)));
+      }
+    }
+  }
+}

@@ -46,6 +46,8 @@ public final class Checker {
   private final Set<Place> kept;
   private final Findings findings = new Findings();
 
+  private record Owned(String group, int partition) {}
+
   private record Place(int partition, long offset) {
     static Place of(Seen seen) {
       return new Place(seen.partition(), seen.offset());
@@ -239,7 +241,7 @@ public final class Checker {
     BoundsCheck bounds = new BoundsCheck(findings);
     Map<Integer, List<Write>> byPartition =
         writes.values().stream().collect(Collectors.groupingBy(Write::partition));
-    byPartition(BoundsSeen.class, BoundsSeen::partition)
+    by(BoundsSeen.class, BoundsSeen::partition)
         .forEach(
             (partition, seen) ->
                 bounds.check(seen, byPartition.getOrDefault(partition, List.of())));
@@ -247,22 +249,21 @@ public final class Checker {
 
   private void checkGroups() {
     GroupCheck group = new GroupCheck(findings);
-    Map<Integer, List<Delivered>> delivered = byPartition(Delivered.class, Delivered::partition);
-    Map<Integer, List<Committed>> committed = byPartition(Committed.class, Committed::partition);
-    Map<Integer, List<CommitSeen>> seen = byPartition(CommitSeen.class, CommitSeen::partition);
-    byPartition(Assigned.class, Assigned::partition)
+    var delivered = by(Delivered.class, one -> new Owned(one.group(), one.partition()));
+    var committed = by(Committed.class, one -> new Owned(one.group(), one.partition()));
+    var seen = by(CommitSeen.class, one -> new Owned(one.group(), one.partition()));
+    by(Assigned.class, one -> new Owned(one.group(), one.partition()))
         .forEach(
-            (partition, assigned) ->
+            (owned, assigned) ->
                 group.check(
                     assigned,
-                    delivered.getOrDefault(partition, List.of()),
-                    committed.getOrDefault(partition, List.of()),
-                    seen.getOrDefault(partition, List.of())));
+                    delivered.getOrDefault(owned, List.of()),
+                    committed.getOrDefault(owned, List.of()),
+                    seen.getOrDefault(owned, List.of())));
   }
 
-  private <F extends Fact> Map<Integer, List<F>> byPartition(
-      Class<F> kind, Function<F, Integer> partition) {
-    return history.facts(kind).stream().collect(Collectors.groupingBy(partition));
+  private <F extends Fact, K> Map<K, List<F>> by(Class<F> kind, Function<F, K> key) {
+    return history.facts(kind).stream().collect(Collectors.groupingBy(key));
   }
 
   private void checkMetadata() {

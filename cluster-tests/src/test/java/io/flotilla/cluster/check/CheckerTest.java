@@ -213,66 +213,67 @@ class CheckerTest {
 
   @Test
   void goodGroupPasses() {
-    history.saw(new Fact.Assigned("m1", 0, 1, 0, 1));
-    history.saw(new Fact.Delivered("m1", 0, 0, 2));
-    history.saw(new Fact.Committed("m1", 0, 1, 1, 3, 4));
-    history.saw(new Fact.Assigned("m2", 0, 2, 1, 5));
-    history.saw(new Fact.CommitSeen(0, 1, 5, 6));
+    history.saw(new Fact.Assigned("g", "m1", 0, 1, 0, 1));
+    history.saw(new Fact.Delivered("g", "m1", 0, 0, 2));
+    history.saw(new Fact.Committed("g", "m1", 0, 1, 1, 3, 4));
+    history.saw(new Fact.Assigned("g", "m2", 0, 2, 1, 5));
+    history.saw(new Fact.CommitSeen("g", 0, 1, 5, 6));
+    history.saw(new Fact.Assigned("another group", "m3", 0, 2, 0, 7));
 
     assertThat(Checker.check(history)).isEmpty();
   }
 
   @Test
   void twoOwnersInOneGenerationAreFound() {
-    history.saw(new Fact.Assigned("m1", 0, 1, 0, 1));
-    history.saw(new Fact.Assigned("m2", 0, 1, 0, 2));
+    history.saw(new Fact.Assigned("g", "m1", 0, 1, 0, 1));
+    history.saw(new Fact.Assigned("g", "m2", 0, 1, 0, 2));
 
     assertFound(Invariant.ONE_OWNER);
   }
 
   @Test
   void decreasingGenerationIsFound() {
-    history.saw(new Fact.Assigned("m1", 0, 2, 0, 1));
-    history.saw(new Fact.Assigned("m1", 0, 1, 0, 2));
+    history.saw(new Fact.Assigned("g", "m1", 0, 2, 0, 1));
+    history.saw(new Fact.Assigned("g", "m1", 0, 1, 0, 2));
 
     assertFound(Invariant.GENERATION_RISES);
   }
 
   @Test
   void commitOfADeposedOwnerIsFound() {
-    history.saw(new Fact.Assigned("m1", 0, 1, 0, 1));
-    history.saw(new Fact.Assigned("m2", 0, 2, 0, 2));
-    history.saw(new Fact.Delivered("m2", 0, 0, 3));
-    history.saw(new Fact.Committed("m2", 0, 1, 2, 3, 4));
-    history.saw(new Fact.Committed("m1", 0, 1, 1, 5, 6));
+    history.saw(new Fact.Assigned("g", "m1", 0, 1, 0, 1));
+    history.saw(new Fact.Assigned("g", "m2", 0, 2, 0, 2));
+    history.saw(new Fact.Delivered("g", "m2", 0, 0, 3));
+    history.saw(new Fact.Committed("g", "m2", 0, 1, 2, 3, 4));
+    history.saw(new Fact.Committed("g", "m1", 0, 1, 1, 5, 6));
 
     assertFound(Invariant.COMMIT_OF_OWNER_ONLY);
   }
 
   @Test
   void commitThatTheNextOwnerDoesNotKnowIsFound() {
-    history.saw(new Fact.Assigned("m1", 0, 1, 0, 1));
-    history.saw(new Fact.Delivered("m1", 0, 0, 2));
-    history.saw(new Fact.Committed("m1", 0, 1, 1, 3, 4));
-    history.saw(new Fact.Assigned("m2", 0, 2, 0, 5));
+    history.saw(new Fact.Assigned("g", "m1", 0, 1, 0, 1));
+    history.saw(new Fact.Delivered("g", "m1", 0, 0, 2));
+    history.saw(new Fact.Committed("g", "m1", 0, 1, 1, 3, 4));
+    history.saw(new Fact.Assigned("g", "m2", 0, 2, 0, 5));
 
     assertFound(Invariant.COMMIT_IS_KEPT);
   }
 
   @Test
   void decreasingCommitIsFound() {
-    history.saw(new Fact.Assigned("m1", 0, 1, 0, 1));
-    history.saw(new Fact.CommitSeen(0, 5, 1, 2));
-    history.saw(new Fact.CommitSeen(0, 0, 3, 4));
+    history.saw(new Fact.Assigned("g", "m1", 0, 1, 0, 1));
+    history.saw(new Fact.CommitSeen("g", 0, 5, 1, 2));
+    history.saw(new Fact.CommitSeen("g", 0, 0, 3, 4));
 
     assertFound(Invariant.COMMIT_IS_KEPT);
   }
 
   @Test
   void eventThatNobodyGotIsFound() {
-    history.saw(new Fact.Assigned("m1", 0, 1, 0, 1));
-    history.saw(new Fact.Delivered("m1", 0, 1, 2));
-    history.saw(new Fact.Committed("m1", 0, 2, 1, 3, 4));
+    history.saw(new Fact.Assigned("g", "m1", 0, 1, 0, 1));
+    history.saw(new Fact.Delivered("g", "m1", 0, 1, 2));
+    history.saw(new Fact.Committed("g", "m1", 0, 2, 1, 3, 4));
 
     assertFound(Invariant.COMMITTED_IS_DELIVERED);
   }

@@ -28,14 +28,17 @@ public sealed interface Fact {
       implements Fact {}
 
   /** A partition was assigned to a member. */
-  record Assigned(String member, int partition, long generation, long startOffset, long atNanos)
+  record Assigned(
+      String group, String member, int partition, long generation, long startOffset, long atNanos)
       implements Fact {}
 
   /** A member got an event. */
-  record Delivered(String member, int partition, long offset, long atNanos) implements Fact {}
+  record Delivered(String group, String member, int partition, long offset, long atNanos)
+      implements Fact {}
 
   /** A commit of a member was accepted: everything below the offset is processed. */
   record Committed(
+      String group,
       String member,
       int partition,
       long offset,
@@ -45,7 +48,8 @@ public sealed interface Fact {
       implements Fact {}
 
   /** A client read the group's committed offset. */
-  record CommitSeen(int partition, long offset, long invokedNanos, long completedNanos)
+  record CommitSeen(
+      String group, int partition, long offset, long invokedNanos, long completedNanos)
       implements Fact {}
 
   /** A client made a call that must be rejected. */

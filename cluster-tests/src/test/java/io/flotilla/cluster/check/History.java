@@ -11,6 +11,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
 
 /**
  * All responses that the clients of one topic received, and the final contents of the replicas.
@@ -132,10 +133,15 @@ public final class History {
 
   /** The same, starting at a System.nanoTime value. */
   public long longestPauseMillis(Collection<Integer> partitions, long sinceNanos) {
+    return longestPauseMillis(write -> partitions.contains(write.partition()), sinceNanos);
+  }
+
+  /** The same for some of the writes. */
+  public long longestPauseMillis(Predicate<Write> which, long sinceNanos) {
     long[] times =
         writes().stream()
             .filter(write -> write.outcome() == Outcome.OK)
-            .filter(write -> partitions.contains(write.partition()))
+            .filter(which)
             .mapToLong(Write::completedNanos)
             .filter(completed -> completed >= sinceNanos)
             .sorted()

@@ -71,8 +71,12 @@ public final class NodeProcess {
   }
 
   /** Gives it a port for Kafka clients, from the next start on. */
-  void openKafkaPort() {
+  public void openKafkaPort() {
     kafkaPort = FreePorts.take();
+  }
+
+  public boolean hasKafkaPort() {
+    return kafkaPort != 0;
   }
 
   /** Its address for Kafka clients. */

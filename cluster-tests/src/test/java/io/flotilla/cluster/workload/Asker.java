@@ -110,7 +110,7 @@ final class Asker extends Client {
                     .build());
     if (response.getOffsetsCount() > 0 && response.getOffsets(0).hasOffset()) {
       long offset = response.getOffsets(0).getOffset();
-      history.saw(new Fact.CommitSeen(partition, offset, begin, System.nanoTime()));
+      history.saw(new Fact.CommitSeen(group, partition, offset, begin, System.nanoTime()));
     }
   }
 }

@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client on generated stubs that repeats one action on its own thread until it is stopped. It
- * calls the nodes in turn. {@link #stop} reports any exception other than an expected rejection.
+ * A client that repeats one action on its own thread until it is stopped. It has generated stubs
+ * for each node. {@link #stop} reports any exception other than an expected rejection.
  */
 abstract class Client implements AutoCloseable {
   private static final long STOP_SECONDS_MAX = 90;
@@ -62,8 +62,29 @@ abstract class Client implements AutoCloseable {
         step();
       }
     } catch (RuntimeException | Error e) {
-      failure = e;
+      fail(e);
+    } finally {
+      end();
     }
+  }
+
+  /** Runs on its thread after the last step. */
+  void end() {}
+
+  /** Records the first failure. Thread-safe. */
+  final synchronized void fail(Throwable thrown) {
+    if (failure == null) {
+      failure = thrown;
+    }
+  }
+
+  final boolean hasFailed() {
+    return failure != null;
+  }
+
+  /** Returns at once. */
+  final void askToStop() {
+    stopped.countDown();
   }
 
   /** Performs one step. */
@@ -119,7 +140,7 @@ abstract class Client implements AutoCloseable {
   final void requireWell() {
     Throwable thrown = failure;
     if (thrown != null) {
-      throw new AssertionError(thread.getName() + " failed", thrown);
+      throw new AssertionError(thread.getName() + " failed: " + thrown, thrown);
     }
   }
 

@@ -21,8 +21,8 @@ import java.util.stream.IntStream;
  * Runs all kinds of clients concurrently, at a rate that two cores can handle. Writers use the Java
  * client and generated stubs. Readers read all partitions or single ones. A group has members that
  * crash and return as zombies. There is also an administrator, and a client per node that polls
- * values which must not decrease. One history records everything. Confined to the test's thread,
- * except for the clients' own threads.
+ * values which must not decrease. Kafka's clients take part if the nodes have a port for them. One
+ * history records everything. Confined to the test's thread, except for the clients' own threads.
  */
 public final class FullLoad implements AutoCloseable {
   private static final int CLIENT_WRITERS = 2;
@@ -39,6 +39,7 @@ public final class FullLoad implements AutoCloseable {
   private final List<GroupMember> members = new ArrayList<>();
   private final List<Client> others = new ArrayList<>();
   private final TopicAdmin admin;
+  private final Optional<KafkaWorkload> kafka;
 
   private FullLoad(TestCluster cluster, Target target, Random random) {
     this.cluster = cluster;
@@ -64,6 +65,10 @@ public final class FullLoad implements AutoCloseable {
     }
     cluster.ids().forEach(node -> ask(node, random));
     admin = new TopicAdmin(cluster, target, random.nextLong(), history);
+    kafka =
+        cluster.ids().allMatch(node -> cluster.node(node).hasKafkaPort())
+            ? Optional.of(KafkaWorkload.start(cluster, target, true, random.nextLong(), history))
+            : Optional.empty();
   }
 
   private void ask(int node, Random random) {
@@ -90,10 +95,20 @@ public final class FullLoad implements AutoCloseable {
     return load;
   }
 
-  /** Waits until this many more events of the Java client have been acknowledged. */
+  /**
+   * Waits until this many more events of the Java client, and half as many of each Kafka producer,
+   * have been acknowledged.
+   */
   public void awaitAcknowledged(int more, Duration atMost) {
+    long total = kafka.map(KafkaWorkload::acknowledged).orElse(0L) + more / 2;
     workload.awaitAcknowledged(more, atMost);
+    kafka.ifPresent(load -> load.awaitAcknowledged(total, atMost));
     requireWell();
+  }
+
+  /** Kafka's clients, if they take part. */
+  public Optional<KafkaWorkload> kafka() {
+    return kafka;
   }
 
   /** What is recorded so far. */
@@ -127,17 +142,19 @@ public final class FullLoad implements AutoCloseable {
    */
   public void finish() {
     others.forEach(Client::stop);
+    kafka.ifPresent(KafkaWorkload::stopWriting);
     workload.finish();
     admin.stop();
     admin.settle();
     cluster.awaitCaughtUp();
-    List<Long> ends = ends();
+    List<Long> ends = ends(cluster, target.topic());
     Await.until(
         "the followers have everything",
         SETTLE_MAX,
         () -> followers.stream().map(PartitionFollower::next).toList().equals(ends));
     requireWell();
     Await.until("the group has processed everything", SETTLE_MAX, () -> committed().equals(ends));
+    kafka.ifPresent(load -> load.finish(ends));
     members.forEach(Client::stop);
     followers.forEach(Client::stop);
     dump();
@@ -150,6 +167,7 @@ public final class FullLoad implements AutoCloseable {
   public void breakOff() {
     others.forEach(Client::stop);
     workload.stopWriting();
+    kafka.ifPresent(KafkaWorkload::stopWriting);
     dump();
   }
 
@@ -159,7 +177,8 @@ public final class FullLoad implements AutoCloseable {
     ReplicaDump.record(cluster.anyWire(), cluster::wire, target.topic(), history());
   }
 
-  private List<Long> ends() {
+  /** Where the partitions of a topic end. */
+  public static List<Long> ends(TestCluster cluster, String topic) {
     return Await.value(
         "where the partitions end",
         SETTLE_MAX,
@@ -170,7 +189,7 @@ public final class FullLoad implements AutoCloseable {
                     .consumer()
                     .listOffsets(
                         ListOffsetsRequest.newBuilder()
-                            .setTopic(target.topic())
+                            .setTopic(topic)
                             .setPosition(Position.newBuilder().setKind(StartFrom.START_FROM_LATEST))
                             .build())
                     .getOffsetsList()
@@ -202,5 +221,6 @@ public final class FullLoad implements AutoCloseable {
     members.forEach(Client::close);
     others.forEach(Client::close);
     admin.close();
+    kafka.ifPresent(KafkaWorkload::close);
   }
 }

@@ -89,7 +89,8 @@ final class GroupMember extends Client {
   private Fact.@Nullable Assigned newest(int partition) {
     Fact.Assigned newest = null;
     for (Fact.Assigned one : history.facts(Fact.Assigned.class)) {
-      if (one.partition() == partition
+      if (one.group().equals(group)
+          && one.partition() == partition
           && (newest == null || one.generation() > newest.generation())) {
         newest = one;
       }
@@ -217,6 +218,7 @@ final class GroupMember extends Client {
       generations.put(one.getPartition(), one.getGeneration());
       history.saw(
           new Fact.Assigned(
+              group,
               member,
               one.getPartition(),
               one.getGeneration(),
@@ -230,7 +232,7 @@ final class GroupMember extends Client {
       for (ReceivedEvent event : delivery.getEventsList()) {
         int partition = event.getPartition();
         long now = System.nanoTime();
-        history.saw(new Fact.Delivered(member, partition, event.getOffset(), now));
+        history.saw(new Fact.Delivered(group, member, partition, event.getOffset(), now));
         ack.addProcessed(
             EventPosition.newBuilder()
                 .setTopic(topic)
@@ -256,6 +258,7 @@ final class GroupMember extends Client {
       if (last != null && !result.hasFailure()) {
         history.saw(
             new Fact.Committed(
+                group,
                 member,
                 result.getPartition(),
                 result.getCommittedOffset(),

@@ -63,6 +63,7 @@ nav:
       - coding/grpcurl.md
       - coding/from-kafka.md
   - Kafka clients:
+      - kafka/index.md
       - kafka/addresses.md
       - kafka/groups.md
       - kafka/topics.md

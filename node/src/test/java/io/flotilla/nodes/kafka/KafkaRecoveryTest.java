@@ -56,6 +56,19 @@ class KafkaRecoveryTest {
   }
 
   @Test
+  void groupsContinueAfterTheirCoordinatorsWereDeleted() throws Exception {
+    cluster.nodes.stop(outdated);
+    eachGroupReadsAndCommits("first");
+    eachGroupReadsAndCommits("second");
+
+    recoverFromTheOutdatedNode();
+
+    eachGroupHasCommitted(2);
+    eachGroupReadsAndCommits("third");
+    eachGroupHasCommitted(3);
+  }
+
+  @Test
   void groupsContinueAfterTheirCoordinatorsWereRolledBack() throws Exception {
     eachGroupReadsAndCommits("first");
     cluster.nodes.stop(outdated);

@@ -5,16 +5,21 @@ import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
@@ -107,6 +112,26 @@ class KafkaMetadataTest {
       var response = SecuredKafka.handshake(client, 1, "PLAIN");
       assertThat(response.errorCode()).isEqualTo(Errors.UNSUPPORTED_SASL_MECHANISM.code());
       assertThat(response.mechanisms().toString()).contains("set security.protocol=PLAINTEXT");
+    }
+  }
+
+  @Test
+  void theManualListsTheVersionsThatTheNodeOffers() throws IOException {
+    String page = Files.readString(Path.of("../docs/kafka/reference.md"));
+    String table = page.substring(page.indexOf("| For |"), page.indexOf("\n\nAs in Kafka 4"));
+    try (RawClient client = new RawClient(cluster.port(1))) {
+      var offered = client.call(0, new ApiVersionsRequestData(), ApiVersionsResponseData.class);
+
+      assertThat(Pattern.compile("\\w+ [\\d-]+").matcher(table).results().map(MatchResult::group))
+          .containsExactlyInAnyOrderElementsOf(
+              offered.apiKeys().stream()
+                  .map(
+                      api ->
+                          ApiKeys.forId(api.apiKey()).name
+                              + " "
+                              + api.minVersion()
+                              + (api.maxVersion() > api.minVersion() ? "-" + api.maxVersion() : ""))
+                  .toList());
     }
   }
 

@@ -67,6 +67,18 @@ class KafkaOtherClientsTest {
     secured.close();
   }
 
+  @Test
+  @Tag("long")
+  void kcat() throws Exception {
+    story(OtherClient.kcat());
+  }
+
+  @Test
+  @Tag("long")
+  void debiansKafkaPython() throws Exception {
+    story(OtherClient.debiansKafkaPython());
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
   @Tag("campaign")

@@ -23,6 +23,10 @@ record OtherClient(String name, String codecs, String probe, String install, Str
   /** A Python with the clients from conda-forge. {@code .ci/run night} installs it. */
   private static final String PYTHON = "\"${KAFKA_CLIENTS_PYTHON:-python3}\"";
 
+  static OtherClient kcat() {
+    return new OtherClient("kcat", ALL, "kcat -V", "", "bash kcat.sh");
+  }
+
   static OtherClient confluent(String protocol) {
     return new OtherClient(
         "confluent-" + protocol,
@@ -30,6 +34,19 @@ record OtherClient(String name, String codecs, String probe, String install, Str
         PYTHON + " -c 'import confluent_kafka'",
         "",
         "PROTOCOL=" + protocol + " " + PYTHON + " with_confluent.py");
+  }
+
+  static OtherClient debiansKafkaPython() {
+    return kafkaPython("python-debian", "/usr/bin/python3");
+  }
+
+  private static OtherClient kafkaPython(String name, String python) {
+    return new OtherClient(
+        name,
+        ALL,
+        python + " -c 'import kafka, snappy, lz4, zstandard'",
+        "",
+        python + " with_kafka_python.py");
   }
 
   static OtherClient kafkaJs() {

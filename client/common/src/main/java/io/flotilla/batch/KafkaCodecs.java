@@ -185,12 +185,19 @@ final class KafkaCodecs {
     }
   }
 
-  /** The JDK calls itself for each further member, so many of them overflow a reader's stack. */
+  /**
+   * The JDK calls itself for each further member, so many of them overflow a reader's stack. Its
+   * versions also differ on other bytes after the member, and all replicas must read the same.
+   */
   private static final class OneGzipMember extends GZIPInputStream {
+    private static final int TRAILER_BYTES = 8;
+
+    private final long deflatedBytes;
     private boolean reading;
 
     OneGzipMember(InputStream bytes) throws IOException {
-      super(bytes, GZIP_BUFFER_BYTES);
+      super(bytes, GZIP_BUFFER_BYTES); // Reads exactly the header.
+      deflatedBytes = (long) bytes.available() - TRAILER_BYTES;
     }
 
     @Override
@@ -199,6 +206,7 @@ final class KafkaCodecs {
       reading = true;
       int read = super.read(target, from, length);
       reading = false;
+      require(read >= 0 || inf.getBytesRead() == deflatedBytes, "bytes follow the gzip member");
       return read;
     }
   }

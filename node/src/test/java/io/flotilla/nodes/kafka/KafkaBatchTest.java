@@ -166,6 +166,18 @@ class KafkaBatchTest {
         .isInstanceOf(BadBatchException.class);
   }
 
+  /** Java 17 ignores these bytes, and Java 25 takes them for a member. Replicas must agree. */
+  @Test
+  void nothingMayFollowTheGzipMember() {
+    ByteBuffer valid = written("gzip", 3, 3).buffer();
+    ByteBuffer header = valid.slice(61, 10);
+    ByteBuffer batch = ByteBuffer.allocate(valid.limit() + 10).put(valid).put(header);
+
+    assertThatThrownBy(() -> stored(Records.sealed(batch.flip())))
+        .isInstanceOf(BadBatchException.class)
+        .hasMessageContaining("gzip member");
+  }
+
   @Test
   void lz4MayHaveNoEmptyBlockBecauseKafkasConsumerStopsThere() {
     ByteBuffer valid = written("lz4", 3, 3).buffer();

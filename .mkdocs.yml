@@ -64,6 +64,7 @@ nav:
       - coding/from-kafka.md
   - Kafka clients:
       - kafka/index.md
+      - kafka/migrate.md
       - kafka/addresses.md
       - kafka/groups.md
       - kafka/topics.md

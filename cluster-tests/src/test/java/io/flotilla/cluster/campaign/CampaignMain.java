@@ -35,7 +35,8 @@ public final class CampaignMain {
     long seed = Long.parseLong(options.getOrDefault("seed", "1"));
     Path reports = Path.of(options.getOrDefault("reports", "cluster-tests/target/campaign"));
     boolean sound;
-    try (TestCluster cluster = TestCluster.of(nodes).onNetwork().onDisks(DISK_BYTES).withClocks()) {
+    try (TestCluster cluster =
+        TestCluster.of(nodes).onNetwork().onDisks(DISK_BYTES).withClocks().withKafka()) {
       cluster.start();
       sound = run(new Campaign(cluster, reports), cluster, minutes, seed);
     }

@@ -30,7 +30,8 @@ class CampaignTest {
   static final long DISK_BYTES = 1L << 30;
 
   @RegisterExtension
-  static final TestCluster cluster = TestCluster.of(3).onNetwork().onDisks(DISK_BYTES).withClocks();
+  static final TestCluster cluster =
+      TestCluster.of(3).onNetwork().onDisks(DISK_BYTES).withClocks().withKafka();
 
   private static final Campaign campaign =
       new Campaign(cluster, NodeProcess.home().resolve("cluster-tests/target/campaign"));

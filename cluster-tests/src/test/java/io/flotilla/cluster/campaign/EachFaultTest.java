@@ -10,6 +10,7 @@ import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.Seeds;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -18,7 +19,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * A short campaign of a few minutes: injects every kind of fault once, on three nodes under all
  * kinds of client load. Omits the rolling operations that RestartInTurnTest, DisksInTurnTest and
- * MovedNodesTest cover. {@link CampaignTest} runs each fault for a minute.
+ * MovedNodesTest cover. {@link CampaignTest} runs each fault for a minute. Kafka's clients take
+ * part at night, and with {@code -Dflotilla.scenarios=KILL_LEADER,MIX}.
  */
 @Tag("long")
 class EachFaultTest {
@@ -33,6 +35,9 @@ class EachFaultTest {
   private static final Set<Scenario> AT_NIGHT =
       EnumSet.of(
           Scenario.KILL_ALL,
+          Scenario.KILL_METADATA_LEADER,
+          Scenario.KILL_COORDINATOR,
+          Scenario.PAUSE_COORDINATOR,
           Scenario.POWER_LOSS_OF_ONE,
           Scenario.MIX,
           Scenario.DISK_FULL,
@@ -41,9 +46,15 @@ class EachFaultTest {
           Scenario.CLONE,
           Scenario.FOREIGN_NODE);
 
-  @RegisterExtension
-  static final TestCluster cluster =
-      TestCluster.of(3).onNetwork().onDisks(CampaignTest.DISK_BYTES).withClocks();
+  /** Names of scenarios, with commas between them. They run in place of the usual ones. */
+  private static final String CHOSEN = System.getProperty("flotilla.scenarios", "");
+
+  @RegisterExtension static final TestCluster cluster = cluster();
+
+  private static TestCluster cluster() {
+    TestCluster nodes = TestCluster.of(3).onNetwork().onDisks(CampaignTest.DISK_BYTES).withClocks();
+    return Night.ON || !CHOSEN.isEmpty() ? nodes.withKafka() : nodes;
+  }
 
   @BeforeAll
   static void requireEverything() {
@@ -60,8 +71,13 @@ class EachFaultTest {
     if (!Night.ON) {
       scenarios.removeAll(AT_NIGHT);
     }
+    if (!CHOSEN.isEmpty()) {
+      scenarios.clear();
+      Stream.of(CHOSEN.split(",", -1)).map(Scenario::valueOf).forEach(scenarios::add);
+    }
 
     Campaign.Outcome outcome = campaign.runEach(scenarios, Seeds.next("EachFaultTest"));
+    System.out.println("campaign: " + campaign);
 
     assertThat(outcome.violations()).as("%s", outcome.report()).isEmpty();
   }

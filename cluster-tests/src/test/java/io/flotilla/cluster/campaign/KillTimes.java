@@ -3,13 +3,15 @@ package io.flotilla.cluster.campaign;
 import io.flotilla.cluster.check.History;
 import io.flotilla.cluster.check.Write;
 import io.flotilla.cluster.check.Write.Outcome;
+import io.flotilla.cluster.workload.KafkaWorkload;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
 /**
  * Measures how long writes to a partition stalled when its leader was killed. That is the longest
- * gap between two of its acknowledgements at that time. Confined to the test's thread.
+ * gap between two of its acknowledgements at that time. The pauses of Kafka's producer are printed,
+ * but not judged. Confined to the test's thread.
  */
 final class KillTimes {
   private static final long AROUND_NANOS = 15_000_000_000L;
@@ -22,6 +24,7 @@ final class KillTimes {
 
   private final List<Kill> kills = new ArrayList<>();
   private final List<Long> millis = new ArrayList<>();
+  private final List<Long> kafkaMillis = new ArrayList<>();
 
   private record Kill(int partition, long atNanos) {}
 
@@ -33,17 +36,26 @@ final class KillTimes {
   void measure(History history) {
     List<Write> writes =
         history.writes().stream().filter(write -> write.outcome() == Outcome.OK).toList();
+    List<Write> ours = writes.stream().filter(write -> !KafkaWorkload.wrote(write)).toList();
+    List<Write> kafka = writes.stream().filter(KafkaWorkload::wroteWithDefaults).toList();
     for (Kill kill : kills) {
-      long[] times =
-          writes.stream()
-              .filter(write -> write.partition() == kill.partition)
-              .mapToLong(Write::completedNanos)
-              .filter(at -> at > kill.atNanos - AROUND_NANOS && at < kill.atNanos + AROUND_NANOS)
-              .sorted()
-              .toArray();
-      millis.add(gap(times, kill.atNanos));
+      millis.add(gap(ours, kill));
+      if (!kafka.isEmpty()) {
+        kafkaMillis.add(gap(kafka, kill));
+      }
     }
     kills.clear();
+  }
+
+  private static long gap(List<Write> writes, Kill kill) {
+    long[] times =
+        writes.stream()
+            .filter(write -> write.partition() == kill.partition)
+            .mapToLong(Write::completedNanos)
+            .filter(at -> at > kill.atNanos - AROUND_NANOS && at < kill.atNanos + AROUND_NANOS)
+            .sorted()
+            .toArray();
+    return gap(times, kill.atNanos);
   }
 
   /** The longest gap that starts around the kill. Only the part after the kill counts. */
@@ -86,6 +98,9 @@ final class KillTimes {
     return millis.isEmpty()
         ? "no leader was killed"
         : "%d leaders killed: writes stood still for %d ms (median), %d ms (worst)"
-            .formatted(count(), median(), worst());
+                .formatted(count(), median(), worst())
+            + (kafkaMillis.isEmpty()
+                ? ""
+                : "; for Kafka's producer, in ms: " + kafkaMillis.stream().sorted().toList());
   }
 }

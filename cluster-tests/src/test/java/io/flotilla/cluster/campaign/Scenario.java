@@ -21,6 +21,19 @@ enum Scenario {
         stage.start(node);
         stage.calm();
       }),
+  /** The leader of the metadata dies, and comes back. */
+  KILL_METADATA_LEADER(stage -> stage.killForAWhile(stage.cluster().awaitMetadataLeader())),
+
+  /** The coordinator of a Kafka group dies, and comes back. */
+  KILL_COORDINATOR(stage -> stage.killForAWhile(stage.kafkaCoordinator())),
+
+  /** The coordinator of a Kafka group is paused until its members have found the next one. */
+  PAUSE_COORDINATOR(
+      stage -> {
+        stage.pause(stage.kafkaCoordinator(), stage.about(8, 12));
+        stage.calm();
+      }),
+
   /** The leader is paused for longer than an election takes, and resumes deposed. */
   PAUSE_LEADER(
       stage -> {

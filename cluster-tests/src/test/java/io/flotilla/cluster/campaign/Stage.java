@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Random;
+import org.apache.kafka.clients.consumer.GroupProtocol;
 
 /**
  * The context of a scenario: the cluster, its load, and a random source. Each action is recorded in
@@ -121,6 +122,18 @@ final class Stage {
     kills.killed(partition, System.nanoTime());
     cluster.kill(node);
     return node;
+  }
+
+  int kafkaCoordinator() {
+    GroupProtocol protocol = random.nextBoolean() ? GroupProtocol.CLASSIC : GroupProtocol.CONSUMER;
+    return load.kafka().orElseThrow().coordinator(protocol);
+  }
+
+  void killForAWhile(int node) {
+    kill(node);
+    last(about(3, 6));
+    start(node);
+    calm();
   }
 
   void kill(int node) {

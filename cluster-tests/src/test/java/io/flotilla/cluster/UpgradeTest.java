@@ -2,6 +2,7 @@ package io.flotilla.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.net.HostAndPort;
 import io.flotilla.cli.Main;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.client.FeatureLevels;
@@ -13,6 +14,7 @@ import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.monitoring.Scrape;
 import io.flotilla.cluster.sabotage.Saboteur;
+import io.flotilla.cluster.workload.KafkaClients;
 import io.flotilla.cluster.workload.Seeds;
 import io.flotilla.cluster.workload.Verdict;
 import io.flotilla.cluster.workload.Workload;
@@ -20,6 +22,7 @@ import io.flotilla.node.model.FeatureLevel;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +30,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -128,6 +133,41 @@ class UpgradeTest {
     }
   }
 
+  private static void assertKafkaPortIsClosed(TestCluster cluster, int node) throws IOException {
+    HostAndPort address = HostAndPort.fromString(cluster.node(node).kafkaServer());
+    try (Socket socket = new Socket(address.getHost(), address.getPort())) {
+      socket.setSoTimeout(5_000);
+      assertThat(socket.getInputStream().read()).as("the node closes the connection").isEqualTo(-1);
+    }
+  }
+
+  /** Appends a letter. Returns all letters, as a member of a Kafka group reads and commits them. */
+  private static List<String> writeAndReadWithKafka(TestCluster cluster, String letter)
+      throws Exception {
+    String servers = cluster.kafkaServers();
+    Map<String, Object> member = Map.of("group.id", "kafka", "auto.offset.reset", "earliest");
+    try (var admin = KafkaClients.admin(servers, Map.of());
+        var producer = KafkaClients.producer(servers, Map.of());
+        var consumer = KafkaClients.consumer(servers, member)) {
+      Await.until(
+          "all nodes have Kafka addresses",
+          SOON,
+          () -> admin.describeCluster().nodes().get().size() == 3);
+      long offset = producer.send(new ProducerRecord<>("letters", letter)).get().offset();
+      consumer.subscribe(List.of("letters"));
+      List<String> read = new CopyOnWriteArrayList<>();
+      Await.until(
+          "the Kafka group has all letters",
+          SOON,
+          () -> {
+            consumer.poll(Duration.ofMillis(200)).forEach(one -> read.add(one.value()));
+            return read.size() > offset;
+          });
+      consumer.commitSync();
+      return read;
+    }
+  }
+
   @Test
   void theLastReleaseIsUpgradedInTurnAndKeepsItsEventsCommitsAndClients() throws Exception {
     if (RELEASED.isEmpty()) {
@@ -152,20 +192,24 @@ class UpgradeTest {
         restart(cluster, 1, released);
         workload.awaitAcknowledged(SOME, SOON);
         for (int node : List.of(3, 2, 1)) {
+          cluster.node(node).openKafkaPort();
           restart(cluster, node, build(NEWER));
           awaitReleasedNodes(cluster, node - 1);
+          assertKafkaPortIsClosed(cluster, node);
           workload.awaitAcknowledged(SOME, SOON);
         }
         Await.until(
             "all nodes have reported their feature level",
             SOON,
             () -> features(cluster).supported() == FeatureLevel.newest());
+        assertKafkaPortIsClosed(cluster, 3);
         run(cluster, 0, "", "cluster", "upgrade");
 
         String beta =
             "beta".repeat(1_000); // The leader compresses it; the old client does not know that.
         runReleased(cluster, "publish letters --compression none --value " + beta);
         assertThat(runReleased(cluster, readNext)).contains("beta").doesNotContain("alpha");
+        assertThat(writeAndReadWithKafka(cluster, "gamma")).containsExactly("alpha", beta, "gamma");
         workload.awaitAcknowledged(SOME, SOON);
         assertThat(Verdict.sound(cluster, workload).writes())
             .filteredOn(write -> write.outcome() != Outcome.OK)

@@ -79,6 +79,12 @@ class KafkaOtherClientsTest {
     story(OtherClient.debiansKafkaPython());
   }
 
+  @Test
+  @Tag("campaign")
+  void newKafkaPython() throws Exception {
+    story(OtherClient.newKafkaPython());
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
   @Tag("campaign")
@@ -90,6 +96,19 @@ class KafkaOtherClientsTest {
   @Tag("campaign")
   void kafkaJs() throws Exception {
     story(OtherClient.kafkaJs());
+  }
+
+  @Test
+  @Tag("campaign")
+  void sarama() throws Exception {
+    story(OtherClient.sarama());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"2.8.2", "3.9.1"})
+  @Tag("campaign")
+  void java(String version) throws Exception {
+    story(OtherClient.java(version));
   }
 
   private void story(OtherClient client) throws Exception {

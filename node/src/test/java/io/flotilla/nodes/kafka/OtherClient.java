@@ -40,6 +40,10 @@ record OtherClient(String name, String codecs, String probe, String install, Str
     return kafkaPython("python-debian", "/usr/bin/python3");
   }
 
+  static OtherClient newKafkaPython() {
+    return kafkaPython("python-new", PYTHON);
+  }
+
   private static OtherClient kafkaPython(String name, String python) {
     return new OtherClient(
         name,
@@ -56,5 +60,25 @@ record OtherClient(String name, String codecs, String probe, String install, Str
         "command -v npm",
         "npm ci --prefer-offline --no-audit",
         "node kafkajs.mjs");
+  }
+
+  /** Debian's release sends zstd with Produce v3, which Kafka refuses, too. */
+  static OtherClient sarama() {
+    return new OtherClient(
+        "sarama",
+        "none gzip snappy lz4",
+        "go version; ls /usr/share/gocode/src/github.com/{Shopify/sarama,xdg-go/scram}",
+        "GO111MODULE=off GOPATH=/usr/share/gocode go build sarama.go",
+        "./sarama");
+  }
+
+  static OtherClient java(String version) {
+    return new OtherClient(
+        "java-" + version,
+        ALL,
+        "command -v mvn",
+        Program.fetch("node/src/test/kafka-clients/pom.xml -Dkafka.version=" + version)
+            + "; \"$JAVA_HOME/bin/javac\" -cp 'lib/*' WithJava.java",
+        "\"$JAVA_HOME/bin/java\" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp '.:lib/*' WithJava");
   }
 }

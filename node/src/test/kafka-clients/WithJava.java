@@ -19,7 +19,10 @@ final class WithJava {
         produce(words[1], codec);
       }
     } else {
-      read(words[1], Integer.parseInt(words[2]), words[0].equals("read") ? Long.parseLong(words[3]) : -1);
+      read(
+          words[1],
+          Integer.parseInt(words[2]),
+          words[0].equals("read") ? Long.parseLong(words[3]) : -1);
     }
   }
 
@@ -32,7 +35,8 @@ final class WithJava {
       all.put("ssl.truststore.type", "PEM");
       all.put("ssl.truststore.location", env.get("CA"));
       all.put("sasl.mechanism", env.get("MECHANISM"));
-      all.put("sasl.jaas.config",
+      all.put(
+          "sasl.jaas.config",
           "org.apache.kafka.common.security.%sLoginModule required username=\"%s\" password=\"%s\";"
               .formatted(module, env.get("NAME"), env.get("TOKEN")));
     }
@@ -42,7 +46,8 @@ final class WithJava {
   private static void produce(String topic, String codec) throws Exception {
     Map<String, Object> settings = settings();
     settings.put("compression.type", codec);
-    try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+    try (var producer =
+        new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
       for (int i = 0; i < 10; i++) {
         var record = new ProducerRecord<>(topic, "key-" + i, "v".repeat(200));
         record.headers().add("codec", codec.getBytes(UTF_8));
@@ -54,8 +59,10 @@ final class WithJava {
   /** Without an offset, it reads in a group. */
   private static void read(String topic, int count, long offset) {
     Map<String, Object> settings = settings();
-    settings.putAll(Map.of("group.id", topic, "auto.offset.reset", "earliest", "enable.auto.commit", false));
-    try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+    settings.putAll(
+        Map.of("group.id", topic, "auto.offset.reset", "earliest", "enable.auto.commit", false));
+    try (var consumer =
+        new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
       if (offset < 0) {
         consumer.subscribe(List.of(topic));
       } else {
@@ -65,7 +72,9 @@ final class WithJava {
       while (count > 0) {
         for (var one : consumer.poll(Duration.ofSeconds(1))) {
           String codec = new String(one.headers().lastHeader("codec").value(), UTF_8);
-          System.out.printf("%d %d %s %s codec=%s%n", one.partition(), one.offset(), one.key(), one.value(), codec);
+          System.out.printf(
+              "%d %d %s %s codec=%s%n",
+              one.partition(), one.offset(), one.key(), one.value(), codec);
           count--;
         }
       }

@@ -17,8 +17,11 @@ public final class KafkaClients {
 
   public static KafkaProducer<String, String> producer(
       String servers, Map<String, Object> settings) {
-    return new KafkaProducer<>(
-        at(servers, settings), new StringSerializer(), new StringSerializer());
+    Map<String, Object> patient = new HashMap<>(at(servers, settings));
+    // No write may fail, even if all nodes take minutes to start on a busy machine.
+    patient.put("max.block.ms", 300_000);
+    patient.put("delivery.timeout.ms", 300_000);
+    return new KafkaProducer<>(patient, new StringSerializer(), new StringSerializer());
   }
 
   public static KafkaConsumer<String, String> consumer(

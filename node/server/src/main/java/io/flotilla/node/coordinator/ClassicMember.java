@@ -1,5 +1,6 @@
 package io.flotilla.node.coordinator;
 
+import com.google.common.collect.ImmutableSet;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Owners;
@@ -13,6 +14,7 @@ import io.flotilla.proto.state.v1.MemberState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +29,7 @@ final class ClassicMember {
   private static final int ITEM_BYTES = 64;
 
   private final KafkaHost host;
+  private final Set<String> protocolNames;
   private long chargedBytes;
   private long expiresMs;
   private int node;
@@ -43,6 +46,10 @@ final class ClassicMember {
   ClassicMember(KafkaHost host, MemberState row) {
     this.host = host;
     this.row = row;
+    this.protocolNames =
+        row.getKafka().getProtocolsList().stream()
+            .map(KafkaProtocol::getName)
+            .collect(ImmutableSet.toImmutableSet());
     this.expiresMs = host.nowMs() + row.getSessionTimeoutMs() + Coordinator.FAIL_OVER.toMillis();
   }
 
@@ -90,6 +97,11 @@ final class ClassicMember {
 
   List<KafkaProtocol> protocols() {
     return row.getKafka().getProtocolsList();
+  }
+
+  /** The preferred one first. */
+  Set<String> protocolNames() {
+    return protocolNames;
   }
 
   long bytes() {

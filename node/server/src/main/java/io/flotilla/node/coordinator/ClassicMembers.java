@@ -12,7 +12,6 @@ import io.flotilla.proto.internal.v1.KafkaCallResponse;
 import io.flotilla.proto.state.v1.CompleteRound;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.KafkaGroup;
-import io.flotilla.proto.state.v1.KafkaProtocol;
 import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
@@ -121,13 +120,9 @@ final class ClassicMembers {
   }
 
   private static Set<String> shared(ClassicMember first, Collection<ClassicMember> others) {
-    Set<String> shared = new LinkedHashSet<>(names(first));
-    others.forEach(other -> shared.retainAll(names(other)));
+    Set<String> shared = new LinkedHashSet<>(first.protocolNames());
+    others.forEach(other -> shared.retainAll(other.protocolNames()));
     return shared;
-  }
-
-  private static List<String> names(ClassicMember member) {
-    return member.protocols().stream().map(KafkaProtocol::getName).toList();
   }
 
   /** Of the protocols that all support, the one that most prefer. */
@@ -135,7 +130,7 @@ final class ClassicMembers {
     Set<String> shared = shared(byId.values().iterator().next(), byId.values());
     List<String> votes =
         byId.values().stream()
-            .flatMap(one -> names(one).stream().filter(shared::contains).limit(1))
+            .flatMap(one -> one.protocolNames().stream().filter(shared::contains).limit(1))
             .toList();
     return Collections.max(
         shared, Comparator.comparingInt(one -> Collections.frequency(votes, one)));

@@ -9,6 +9,7 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.metrics.Latency;
 import io.flotilla.node.model.Coordinators;
+import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
@@ -162,6 +163,7 @@ public final class CoordinatorSet implements AutoCloseable {
     int number = Coordinators.of(command.getGroup());
     Function<Partition, CompletableFuture<AppendOutcome>> propose =
         led -> {
+          FeatureLevel.requireSeen(command, metadata.get().featureLevel());
           long generationMin = metadata.get().generationMin(number);
           var stamped = command.toBuilder().setGenerationMin(generationMin).build();
           return led.committer().consumerGroupCommand(led.id(), stamped, time.unixMs());

@@ -65,6 +65,17 @@ public final class FeatureLevel {
     }
   }
 
+  /**
+   * Like {@link #require}, for the leader of a partition or a coordinator. Its metadata may be
+   * older than the sender's, so the error is one that the sender retries.
+   */
+  public static void requireSeen(Message command, int known) {
+    if (known < newest() && needed(command) > known) {
+      throw FlotillaException.notLeader(
+          "this needs feature level " + needed(command) + ", and this node knows " + known, null);
+    }
+  }
+
   private static int level(FieldDescriptor field) {
     return field.getOptions().getExtension(LevelProto.sinceLevel);
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Sets;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
@@ -11,8 +12,10 @@ import io.flotilla.proto.state.v1.AlterTopic;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.LevelProto;
 import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.RaftGroupCommand;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
+import io.flotilla.retry.ErrorClass;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -89,16 +92,32 @@ class FeatureLevelTest {
   }
 
   /**
-   * Only the metadata leader checks the level. If you give a level to a field of another group's
-   * commands, check it where the command is proposed: in GroupCommitter or Coordinator.
+   * The metadata leader checks the level, as do CoordinatorSet and LeaderOffsetCalls. BatchAppend
+   * checks only Kafka's batches. If you give a level to another field of a partition's commands,
+   * check it where the command is proposed.
    */
   @Test
   void fieldsOfLaterLevelsExistOnlyWhereTheLevelIsChecked() {
     assertThat(levels(MetadataCommand.getDescriptor(), new HashSet<>())).isEqualTo(LEVELS);
     assertThat(Collections.max(LEVELS.values())).isEqualTo(FeatureLevel.newest());
     assertThat(levels(RaftGroupCommand.getDescriptor(), new HashSet<>()))
-        .containsOnlyKeys("AppendBatch.known_producer_only"); // BatchAppend checks it.
-    assertThat(levels(ConsumerGroupCommand.getDescriptor(), new HashSet<>())).isEmpty();
+        .containsOnlyKeys(
+            Sets.union(
+                Set.of("AppendBatch.known_producer_only"),
+                Sets.union(
+                    levels(OffsetCommand.getDescriptor(), new HashSet<>()).keySet(),
+                    levels(ConsumerGroupCommand.getDescriptor(), new HashSet<>()).keySet())));
+  }
+
+  @Test
+  void aLeaderWhoseMetadataIsBehindMakesTheSenderRetry() {
+    OffsetCommand.Builder claim = OffsetCommand.newBuilder();
+    claim.getClaimBuilder().setFenceOnly(true);
+    assertThatThrownBy(() -> FeatureLevel.requireSeen(claim.build(), 2))
+        .isInstanceOfSatisfying(
+            FlotillaException.class,
+            why -> assertThat(ErrorClass.isTransient(why.reason())).isTrue());
+    assertThatCode(() -> FeatureLevel.requireSeen(claim.build(), 3)).doesNotThrowAnyException();
   }
 
   /** The fields that declare a level, at any depth. */

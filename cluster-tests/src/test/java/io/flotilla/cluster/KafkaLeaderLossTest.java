@@ -56,7 +56,8 @@ class KafkaLeaderLossTest {
           history.longestPauseMillis(
               write -> write.partition() == 0 && KafkaWorkload.wroteWithDefaults(write), before);
       System.out.printf(
-          "leader killed: writes paused for %d ms with Kafka's client (aim: 2000), %d ms with ours%n",
+          "leader killed: writes paused for %d ms with Kafka's client (aim: 2000),"
+              + " %d ms with ours%n",
           pause,
           history.longestPauseMillis(
               write -> write.partition() == 0 && !KafkaWorkload.wrote(write), before));

@@ -110,7 +110,8 @@ class KafkaToolsTest {
 
     run(
         alter
-            + "--add-config 'cleanup.policy=[compact,delete],segment.ms=600000' --delete-config retention.ms");
+            + "--add-config 'cleanup.policy=[compact,delete],segment.ms=600000'"
+            + " --delete-config retention.ms");
 
     assertThat(run("kafka-configs.sh --topic prices --describe"))
         .contains(" cleanup.policy=compact,delete ", " segment.ms=600000 ")
@@ -161,7 +162,8 @@ class KafkaToolsTest {
   void aclsAreAddedEnforcedListedAndRemoved() throws Exception {
     operator.create("payments", 1, Map.of());
     String acls =
-        " --allow-principal User:anna --producer --consumer --topic pay --group pay --resource-pattern-type prefixed";
+        " --allow-principal User:anna --producer --consumer --topic pay --group pay"
+            + " --resource-pattern-type prefixed";
     assertAnnaIsRefused();
 
     run("kafka-acls.sh --add" + acls);

@@ -252,16 +252,7 @@ class IdentityProviderTest {
   void aKafkaClientLogsInAgainOnItsConnectionBeforeItsTokenEnds() {
     // The allowed clock skew leaves each token two seconds.
     try (Admin admin = kafka(() -> signed(claims("anna", "ops").expirationTime(in(-58)), key))) {
-      await()
-          .atMost(SOON)
-          .untilAsserted(
-              () -> {
-                assertThat(admin.listTopics().names().get()).contains("orders");
-                assertThat(admin.metrics().values())
-                    .filteredOn(
-                        one -> one.metricName().name().equals("successful-reauthentication-total"))
-                    .anyMatch(one -> (double) one.metricValue() > 0);
-              });
+      BearerTokens.awaitSecondLogin(admin, "orders", SOON);
     }
   }
 

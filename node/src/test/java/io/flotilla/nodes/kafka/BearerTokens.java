@@ -1,5 +1,9 @@
 package io.flotilla.nodes.kafka;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -15,6 +19,20 @@ import org.apache.kafka.common.security.oauthbearer.OAuthBearerTokenCallback;
 /** Gives Kafka's client a new token for each login by OAUTHBEARER. */
 public final class BearerTokens implements AuthenticateCallbackHandler {
   private static volatile Supplier<String> tokens = () -> "";
+
+  /** Lists the topics, which must include this one, until the client has logged in again. */
+  public static void awaitSecondLogin(Admin admin, String topic, Duration atMost) {
+    await()
+        .atMost(atMost)
+        .untilAsserted(
+            () -> {
+              assertThat(admin.listTopics().names().get()).contains(topic);
+              assertThat(admin.metrics().values())
+                  .filteredOn(
+                      one -> one.metricName().name().equals("successful-reauthentication-total"))
+                  .anyMatch(one -> (double) one.metricValue() > 0);
+            });
+  }
 
   /** Kafka creates this class by its name, so only one such client can be open at a time. */
   public static Admin admin(int port, String caPem, Supplier<String> source) {

@@ -176,7 +176,7 @@ class KafkaDifferenceTest {
         dir,
         Map.of("JARS", jars + "/lib/*"),
         """
-        kafka() { "$JAVA_HOME/bin/java" -Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp "$JARS" "$@"; }
+        kafka() { "$JAVA_HOME/bin/java" -Xmx512m -XX:TieredStopAtLevel=1 -cp "$JARS" "$@"; }
         kafka kafka.tools.StorageTool format -t AAAAAAAAAAEAAAAAAAAAAQ -c kafka.properties
         kafka kafka.Kafka kafka.properties
         """);

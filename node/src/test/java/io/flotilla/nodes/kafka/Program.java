@@ -56,7 +56,8 @@ final class Program implements AutoCloseable {
 
   /** A command that copies the libraries of a pom in the repository into the folder lib. */
   static String fetch(String pom) {
-    return "mvn -q -B -ntp dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=\"$PWD/lib\" -f \"$REPOSITORY\"/"
+    return "mvn -q -B -ntp dependency:copy-dependencies -DincludeScope=runtime"
+        + " -DoutputDirectory=\"$PWD/lib\" -f \"$REPOSITORY\"/"
         + pom;
   }
 

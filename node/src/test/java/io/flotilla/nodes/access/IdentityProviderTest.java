@@ -49,6 +49,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -107,8 +108,6 @@ class IdentityProviderTest {
     Files.writeString(folder.resolve("token"), "of-the-node\n");
     settings =
         Map.of(
-            "kafka.port",
-            "" + KAFKA_PORT,
             "security.oidc.issuer",
             issuer,
             "security.oidc.ca",
@@ -119,7 +118,9 @@ class IdentityProviderTest {
             folder.toString(),
             "security.kubernetes-url",
             url);
-    nodes = SecuredNodes.of(1, folder, id -> settings);
+    Map<String, String> withKafka = new HashMap<>(settings);
+    withKafka.put("kafka.port", "" + KAFKA_PORT);
+    nodes = SecuredNodes.of(1, folder, id -> withKafka);
     nodes.flotilla("topic", "create", "orders", "renewed", "locked");
     nodes.flotilla("acl", "allow", "role:oidc:ops", "all", "*");
   }

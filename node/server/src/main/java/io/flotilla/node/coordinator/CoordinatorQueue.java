@@ -24,7 +24,8 @@ import java.util.function.Supplier;
  * The requests that wait for one coordinator's log. Each user has a share of the queue, and only
  * one small round of requests in the log at a time. So another user waits for that round at most. A
  * user whose rounds take too much CPU time to apply is delayed. Requests without a login are passed
- * on immediately. Confined to flotilla-coordinator, except {@link #measure}.
+ * on immediately. The joins of Kafka's classic groups do not pass here. Confined to
+ * flotilla-coordinator, except {@link #measure}.
  */
 final class CoordinatorQueue {
 

@@ -3,7 +3,6 @@ package io.flotilla.node.coordinator;
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.KafkaRefusal;
-import io.flotilla.proto.internal.v1.KafkaAssignment;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
 import io.flotilla.proto.internal.v1.KafkaJoin;
@@ -106,6 +105,12 @@ final class ClassicGroup implements LiveGroup {
     return response;
   }
 
+  /** Throws unless a new member could join now. */
+  void requireFit(KafkaCallRequest request) {
+    boolean sameType = request.getJoin().getProtocolType().equals(round.getProtocolType());
+    members.requireFit(ClassicMember.joining(host, request, "", null), null, sameType);
+  }
+
   /** Whether the member only missed its answer. A leader joins again to assign anew. */
   private boolean isRepeated(ClassicMember before, ClassicMember member) {
     return before.protocols().equals(member.protocols())
@@ -156,7 +161,8 @@ final class ClassicGroup implements LiveGroup {
     member.refuse(rebalancing());
     CompletableFuture<KafkaCallResponse> response = new CompletableFuture<>();
     member.syncing = response;
-    if (leads(member) && !assigned) {
+    // Assignments are charged as part of the waiting request, until they are proposed.
+    if (leads(member) && (!assigned || roundDue)) {
       members.assign(sync.getAssignmentsList());
       assigned = true;
       roundDue = true;
@@ -224,6 +230,7 @@ final class ClassicGroup implements LiveGroup {
     if (phase != Phase.PREPARING) {
       phase = Phase.PREPARING;
       phaseMs = host.nowMs();
+      members.assign(List.of()); // If their round was not stored, nobody is charged for them.
       assigned = false;
       roundDue = false;
       members.all().stream()
@@ -339,7 +346,6 @@ final class ClassicGroup implements LiveGroup {
     FlotillaException why = CoordinatorSet.rejection(fault);
     boolean large = why.reason() == ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
     for (ClassicMember one : included) {
-      one.assign(KafkaAssignment.getDefaultInstance());
       one.refuse(large ? KafkaRefusal.MESSAGE_TOO_LARGE.because("" + why.getMessage()) : why);
     }
     prepare();

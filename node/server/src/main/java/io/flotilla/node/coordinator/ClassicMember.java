@@ -4,6 +4,7 @@ import com.google.common.collect.ImmutableSet;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Owners;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.KafkaAssignment;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
@@ -158,14 +159,20 @@ final class ClassicMember {
     return waiting;
   }
 
-  /** Sets what the leader has assigned. Partitions that do not exist stay only in the bytes. */
-  void assign(KafkaAssignment assignment) {
+  /**
+   * Sets what the leader has assigned. Partitions that do not exist, or are already taken, stay
+   * only in the bytes.
+   */
+  void assign(KafkaAssignment assignment, Set<PartitionId> taken) {
     MemberState.Builder next = row.toBuilder().clearOwned().clearTarget();
     next.getKafkaBuilder().setAssignment(assignment.getAssignment());
     for (KafkaPartitions some : assignment.getTopicsList()) {
       TopicInfo topic = host.metadata().get().topic(some.getTopic());
       for (int partition : some.getPartitionsList()) {
-        if (topic != null && partition >= 0 && partition < topic.partitionCount()) {
+        if (topic != null
+            && partition >= 0
+            && partition < topic.partitionCount()
+            && taken.add(topic.partition(partition))) {
           next.addTargetBuilder().setTopicId(topic.topicId()).setPartition(partition);
         }
       }

@@ -6,6 +6,7 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.KafkaRefusal;
 import io.flotilla.node.model.Owners;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.KafkaAssignment;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
@@ -19,6 +20,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -158,8 +160,10 @@ final class ClassicMembers {
   void assign(List<KafkaAssignment> assignments) {
     Map<String, KafkaAssignment> given = new HashMap<>();
     assignments.forEach(one -> given.put(one.getMemberId(), one));
+    Set<PartitionId> taken = new HashSet<>();
     byId.forEach(
-        (id, one) -> one.assign(given.getOrDefault(id, KafkaAssignment.getDefaultInstance())));
+        (id, one) ->
+            one.assign(given.getOrDefault(id, KafkaAssignment.getDefaultInstance()), taken));
   }
 
   /** What the leader needs to assign. */

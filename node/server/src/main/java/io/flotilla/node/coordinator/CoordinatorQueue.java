@@ -24,13 +24,15 @@ import java.util.function.Supplier;
  * The requests that wait for one coordinator's log. Each user has a share of the queue, and only
  * one small round of requests in the log at a time. So another user waits for that round at most. A
  * user whose rounds take too much CPU time to apply is delayed. Requests without a login are passed
- * on immediately. The joins of Kafka's classic groups do not pass here. Confined to
- * flotilla-coordinator, except {@link #measure}.
+ * on immediately. Confined to flotilla-coordinator, except {@link #measure}.
  */
 final class CoordinatorQueue {
 
   /** The limit on unanswered requests. Further ones are rejected. */
   static final int WAITING_MAX = 10_000;
+
+  /** The limit on their bytes, for all coordinators of a node. */
+  static final long WAITING_BYTES_MAX = 64 << 20;
 
   /** The limit on consumer groups in a round. The partitions of each are assigned anew. */
   static final int ROUND_GROUPS_MAX = 4;
@@ -63,11 +65,13 @@ final class CoordinatorQueue {
   private final Executor thread;
   private final Expiries.Timer timer;
   private final Time time;
+  private final Slots waitingBytes;
 
-  CoordinatorQueue(Executor thread, Expiries.Timer timer, Time time) {
+  CoordinatorQueue(Executor thread, Expiries.Timer timer, Time time, Slots waitingBytes) {
     this.thread = thread;
     this.timer = timer;
     this.time = time;
+    this.waitingBytes = waitingBytes;
   }
 
   /**
@@ -78,7 +82,7 @@ final class CoordinatorQueue {
   <T> CompletableFuture<T> submit(
       long owner, String group, int bytes, Supplier<CompletableFuture<T>> send) {
     String name = Owners.name(owner);
-    if (!waiting.tryAcquire(name)) {
+    if (!tryAcquire(name, bytes)) {
       return CompletableFuture.failedFuture(
           FlotillaException.throttled(
               "too many changes of consumer groups are waiting", RETRY_AFTER));
@@ -86,7 +90,7 @@ final class CoordinatorQueue {
     CompletableFuture<Void> turn = new CompletableFuture<>();
     CompletableFuture<T> response =
         turn.thenCompose(now -> send.get())
-            .whenCompleteAsync((value, fault) -> waiting.release(name), thread);
+            .whenCompleteAsync((value, fault) -> release(name, bytes), thread);
     if (owner == 0) {
       turn.complete(null);
       return response;
@@ -104,6 +108,22 @@ final class CoordinatorQueue {
       sendRound(user);
     }
     return response;
+  }
+
+  private boolean tryAcquire(String name, int bytes) {
+    if (!waiting.tryAcquire(name)) {
+      return false;
+    }
+    boolean fits = waitingBytes.tryAcquire(name, bytes);
+    if (!fits) {
+      waiting.release(name);
+    }
+    return fits;
+  }
+
+  private void release(String name, int bytes) {
+    waiting.release(name);
+    waitingBytes.release(name, bytes);
   }
 
   private void sendRound(User user) {

@@ -1,5 +1,6 @@
 package io.flotilla.node.coordinator;
 
+import com.google.protobuf.Message;
 import io.flotilla.node.budget.Budget;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.core.group.ConsumerGroupMachine;
@@ -66,6 +67,7 @@ public final class CoordinatorSet implements AutoCloseable {
   private final List<CoordinatorQueue> queues = new ArrayList<>(); // by partition number
   private final TaskThread thread =
       new TaskThread("flotilla-coordinator", "coordinator task failed");
+  private final RequestTurns turns = new RequestTurns(thread, Budget::threadNanos);
   private final AtomicBoolean topicsDue = new AtomicBoolean();
 
   /** The image of the last topic refresh, and its time. Confined to the thread. */
@@ -88,9 +90,10 @@ public final class CoordinatorSet implements AutoCloseable {
     this.retention = retention;
     this.time = time;
     Slots joining = new Slots(KafkaHost.JOINING_BYTES_MAX);
+    Slots commands = new Slots(CoordinatorQueue.WAITING_BYTES_MAX);
     for (int i = 0; i < Coordinators.COUNT; i++) {
       int number = i;
-      queues.add(new CoordinatorQueue(thread, this::after, Time.SYSTEM));
+      queues.add(new CoordinatorQueue(thread, this::after, Time.SYSTEM, commands));
       coordinators.add(
           new Coordinator(number, () -> groups(number), this::replicate, metadata, this::after));
       var host =
@@ -265,7 +268,7 @@ public final class CoordinatorSet implements AutoCloseable {
 
   /** Runs a consumer group command. Fails with NOT_LEADER on other nodes, or with its own error. */
   public CompletableFuture<ConsumerGroupOutcome> propose(ConsumerGroupCommand command) {
-    return onThread(() -> replicate(command));
+    return inTurn(command.getOwner(), command, () -> replicate(command));
   }
 
   /** Serves a Kafka client. Completes on the coordinators' thread. */
@@ -276,13 +279,14 @@ public final class CoordinatorSet implements AutoCloseable {
           checkRole(number);
           return kafka.get(number).call(request);
         };
-    // A former leader could miss the group, and with it all of its offsets.
-    Supplier<CompletableFuture<KafkaCallResponse>> confirmed =
-        () -> send(number, led -> led.committer().barrier()).thenCompose(done -> onThread(serve));
-    return onThread(
-        request.hasFetch()
-            ? () -> queues.get(number).submit(request.getOwner(), "", 0, confirmed)
-            : serve);
+    if (request.hasFetch()) { // A former leader could miss the group, and all of its offsets.
+      return confirmed(number, request.getOwner(), request, serve);
+    }
+    boolean heartbeat =
+        request.hasHeartbeat()
+            || request.hasSubscription()
+            || (request.hasConsumerHeartbeat() && request.getGeneration() > 0);
+    return turns.submit(request.getOwner(), heartbeat, request.getSerializedSize(), serve);
   }
 
   /** Reads consumer groups. The result includes all changes acknowledged before the call. */
@@ -291,11 +295,11 @@ public final class CoordinatorSet implements AutoCloseable {
     if (number < 0 || number >= Coordinators.COUNT) {
       return CompletableFuture.failedFuture(Coordinator.notLeader(number));
     }
-    Supplier<CompletableFuture<List<GroupSnapshot>>> read =
-        () ->
-            send(number, led -> led.committer().barrier())
-                .thenApplyAsync(done -> snapshots(number, request), thread);
-    return onThread(() -> queues.get(number).submit(request.getOwner(), "", 0, read));
+    return confirmed(
+        number,
+        request.getOwner(),
+        request,
+        () -> CompletableFuture.completedFuture(snapshots(number, request)));
   }
 
   private List<GroupSnapshot> snapshots(int number, ReadGroupsRequest request) {
@@ -306,8 +310,19 @@ public final class CoordinatorSet implements AutoCloseable {
     return found;
   }
 
-  private <T> CompletableFuture<T> onThread(Supplier<CompletableFuture<T>> action) {
-    return CompletableFuture.completedFuture(action).thenComposeAsync(Supplier::get, thread);
+  /** Serves a read after a majority has confirmed that this node leads the coordinator. */
+  private <T> CompletableFuture<T> confirmed(
+      int number, long owner, Message request, Supplier<CompletableFuture<T>> read) {
+    Supplier<CompletableFuture<T>> confirm =
+        () ->
+            send(number, led -> led.committer().barrier())
+                .thenCompose(done -> turns.submit(owner, false, 0, read));
+    return inTurn(owner, request, () -> queues.get(number).submit(owner, "", 0, confirm));
+  }
+
+  private <T> CompletableFuture<T> inTurn(
+      long owner, Message request, Supplier<CompletableFuture<T>> serve) {
+    return turns.submit(owner, false, request.getSerializedSize(), serve);
   }
 
   static FlotillaException rejection(Throwable fault) {

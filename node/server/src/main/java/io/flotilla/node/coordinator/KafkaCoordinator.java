@@ -1,7 +1,7 @@
 package io.flotilla.node.coordinator;
 
-import com.google.common.cache.Cache;
-import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.LinkedHashMultimap;
+import com.google.common.collect.SetMultimap;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
 import io.flotilla.node.core.group.GroupImage;
@@ -15,7 +15,9 @@ import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.GroupTopic;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KafkaCoordinator {
   /** If an id is dropped before its member joins with it, the member asks for another. */
-  private static final int OFFERED_IDS_MAX = 10_000;
+  static final int OFFERED_IDS_MAX = 10_000;
 
   /** Commits without members keep their group from expiring, with one command in this time. */
   private static final Duration NOTE_EVERY_MAX = Duration.ofHours(1);
@@ -42,8 +44,9 @@ final class KafkaCoordinator {
   private final Expiries timers; // by group
   private final long noteEveryMs;
   private final Map<String, LiveGroup> groups = new HashMap<>();
-  private final Cache<HashCode, Boolean> offeredIds =
-      CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(OFFERED_IDS_MAX).build();
+
+  /** By owner, the oldest first. */
+  private final SetMultimap<Long, HashCode> offeredIds = LinkedHashMultimap.create();
 
   /** Orders the commits of this leadership, so that a late one does not undo a newer one. */
   private final CommitOrder.Builder order = CommitOrder.newBuilder();
@@ -174,20 +177,33 @@ final class KafkaCoordinator {
     boolean dynamic = request.getInstanceId().isEmpty();
     if (id.isEmpty() && dynamic && request.getJoin().getIdRequired()) {
       String offered = newId(request.getJoin().getMember().getClientId());
-      offeredIds.put(offer(request, offered), true);
+      if (groups.get(request.getGroup()) instanceof ClassicGroup classic) {
+        classic.requireFit(request);
+      }
+      remember(request.getOwner(), offer(request, offered));
       return CompletableFuture.completedFuture(
           KafkaCallResponse.newBuilder().setMemberId(offered).setIdRequired(true).build());
     }
-    if (!id.isEmpty() && offeredIds.getIfPresent(offer(request, id)) == null) {
+    if (!id.isEmpty() && !offeredIds.containsEntry(request.getOwner(), offer(request, id))) {
       return existing(request.getGroup(), ClassicGroup.class).join(request, null);
     }
     if (image == null || image.state().getGeneration() < host.generationMin()) {
       return note(request, false).thenCompose(created -> call(request));
     }
-    offeredIds.invalidate(offer(request, id));
+    offeredIds.remove(request.getOwner(), offer(request, id));
     String prefix = dynamic ? request.getJoin().getMember().getClientId() : request.getInstanceId();
     return joinable(request.getGroup(), ClassicGroup.class)
         .join(request, id.isEmpty() ? newId(prefix) : id);
+  }
+
+  /** The user with the most ids loses its oldest. So it cannot keep others from joining. */
+  private void remember(long owner, HashCode offer) {
+    offeredIds.put(owner, offer);
+    if (offeredIds.size() > OFFERED_IDS_MAX) {
+      Collection<HashCode> most =
+          Collections.max(offeredIds.asMap().values(), Comparator.comparingInt(Collection::size));
+      most.remove(most.iterator().next());
+    }
   }
 
   private static String newId(String prefix) {
@@ -195,8 +211,7 @@ final class KafkaCoordinator {
   }
 
   private static HashCode offer(KafkaCallRequest request, String id) {
-    return Hashing.sha256()
-        .hashUnencodedChars(request.getOwner() + "\n" + request.getGroup() + "\n" + id);
+    return Hashing.sha256().hashUnencodedChars(request.getGroup() + "\n" + id);
   }
 
   private CompletableFuture<KafkaCallResponse> leave(KafkaCallRequest request) {
@@ -277,7 +292,7 @@ final class KafkaCoordinator {
    * earlier owners, whoever asks. gRPC members claim for themselves.
    */
   private KafkaCallResponse fetch(KafkaCallRequest request, @Nullable GroupImage image) {
-    KafkaCallResponse.Builder response = KafkaCallResponse.newBuilder();
+    KafkaCallResponse.Builder response = KafkaCallResponse.newBuilder().setOrder(order);
     if (image == null) { // A recovery may have lost the group. Its offsets are valid then.
       return response
           .setBornGeneration(host.nextBornGeneration())

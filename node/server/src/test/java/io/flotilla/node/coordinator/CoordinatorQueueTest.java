@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.model.ManualTime;
 import io.flotilla.task.ManualTimers;
+import io.flotilla.task.Slots;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +18,8 @@ class CoordinatorQueueTest {
 
   private final ManualTime time = new ManualTime();
   private final ManualTimers timers = new ManualTimers();
-  private final CoordinatorQueue queue = new CoordinatorQueue(Runnable::run, timers::after, time);
+  private final CoordinatorQueue queue =
+      new CoordinatorQueue(Runnable::run, timers::after, time, new Slots(1 << 20));
 
   /** The groups of the requests that are in the log, in their order. */
   private final List<String> log = new ArrayList<>();
@@ -60,6 +62,18 @@ class CoordinatorQueueTest {
     applyLog();
     assertThat(other).isCompleted();
     assertThat(submit(MALLORY, "more")).isNotDone();
+  }
+
+  @Test
+  void aUserGetsHalfOfTheBytesThatMayWait() {
+    int bytes = 400 << 10;
+    assertThat(queue.submit(MALLORY, "m", bytes, () -> applied)).isNotDone();
+    assertThat(queue.submit(MALLORY, "m", bytes, () -> applied)).isCompletedExceptionally();
+    assertThat(queue.submit(VICTOR, "v", bytes, () -> applied)).isNotDone();
+
+    applyLog();
+
+    assertThat(queue.submit(MALLORY, "m", bytes, () -> applied)).isNotDone();
   }
 
   @Test

@@ -16,8 +16,10 @@ import io.flotilla.proto.internal.v1.KafkaOffsets;
 import io.flotilla.proto.internal.v1.KafkaSync;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
+import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.CoordinatorCommand;
 import io.flotilla.proto.state.v1.JoinMember;
+import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.task.ManualTimers;
 import io.flotilla.task.Slots;
 import java.time.Duration;
@@ -25,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -177,6 +180,75 @@ class KafkaCoordinatorTest {
     assertThat(commit("", -1)).allMatch(generation -> generation >= metadata().generationMin(0));
   }
 
+  private static KafkaCallRequest.Builder joining(
+      KafkaCallRequest.Builder request, String protocol) {
+    var member = request.getJoinBuilder().setProtocolType("any").getMemberBuilder();
+    member
+        .setSessionTimeoutMs(SESSION_MS)
+        .getKafkaBuilder()
+        .setRebalanceTimeoutMs(REBALANCE_MS)
+        .addProtocolsBuilder()
+        .setName(protocol);
+    return request;
+  }
+
+  private String askForId(long owner, String protocol) {
+    KafkaCallRequest.Builder request = joining(from("", -1).setOwner(owner), protocol);
+    request.getJoinBuilder().setIdRequired(true);
+    return call(request).join().getMemberId();
+  }
+
+  @Test
+  void aUserThatAsksForManyIdsLosesOnlyItsOwn() {
+    String victors = askForId(9, "p");
+    String mallorys = askForId(7, "p");
+    for (int i = 0; i < KafkaCoordinator.OFFERED_IDS_MAX; i++) {
+      askForId(7, "p");
+    }
+
+    var lost = call(joining(from(mallorys, -1).setOwner(7), "p"));
+    var kept = call(joining(from(victors, -1).setOwner(9), "p"));
+    pass(ClassicGroup.GATHER_MS + 100);
+
+    assertThatThrownBy(lost::join).hasMessageContaining("no such member");
+    assertThat(kept.join().getMemberId()).isEqualTo(victors);
+  }
+
+  @Test
+  void aMemberWithAnotherProtocolGetsNoId() {
+    run(List.of(new Classic("")), 1_000);
+
+    assertThatThrownBy(() -> askForId(0, "other")).hasMessageContaining("no protocol");
+  }
+
+  @Test
+  void assignmentsAreDroppedWithTheirRound() {
+    Classic leader = new Classic("");
+    run(List.of(leader), 1_000);
+    var joined = leader.join();
+    pass(100);
+    var sync = from(leader.id, joined.join().getGroup().getGeneration());
+    sync.getSyncBuilder()
+        .addAssignmentsBuilder()
+        .setMemberId(leader.id)
+        .addTopicsBuilder()
+        .setTopic("t1")
+        .addAllPartitions(List.of(0, 0, 1, 9));
+    LiveGroup live = Objects.requireNonNull(coordinator.groups().get(Groups.GROUP));
+    var unstored = new GroupImage(ConsumerGroupState.getDefaultInstance(), new TreeMap<>(), false);
+
+    var synced = call(sync);
+    assertThat(live.describe(unstored).members().values())
+        .map(MemberState::getTargetCount)
+        .containsExactly(2);
+    assertThat(new Classic("").join()).isNotDone();
+
+    assertThat(synced).isCompletedExceptionally();
+    assertThat(live.describe(unstored).members().values())
+        .map(MemberState::getTargetCount)
+        .containsOnly(0);
+  }
+
   /** Behaves like Kafka's consumer: one step for each call. */
   private final class Classic {
     final String instance;
@@ -205,16 +277,8 @@ class KafkaCoordinatorTest {
     }
 
     CompletableFuture<KafkaCallResponse> join() {
-      KafkaCallRequest.Builder request = request();
-      var member = request.getJoinBuilder().setProtocolType("any").getMemberBuilder();
-      member
-          .setSessionTimeoutMs(SESSION_MS)
-          .getKafkaBuilder()
-          .setRebalanceTimeoutMs(REBALANCE_MS)
-          .addProtocolsBuilder()
-          .setName("p");
       syncing = false;
-      return call(request);
+      return call(joining(request(), "p"));
     }
 
     boolean answered(KafkaCallResponse response, @Nullable Throwable fault) {

@@ -1,0 +1,134 @@
+package io.flotilla.node.coordinator;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Owners;
+import io.flotilla.task.Slots;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Shares flotilla-coordinator between the requests of users. Each user has two queues: one for
+ * heartbeats, and one for the rest. So joins do not hold up heartbeats, even without security. The
+ * next request comes from the queue that has used the least CPU time. The thread's other tasks,
+ * such as timers and gRPC sessions, run between short slices. Thread-safe.
+ */
+final class RequestTurns {
+  /** The limit on unanswered requests. A queue gets half of what the others leave. */
+  static final long BYTES_MAX = 64 << 20;
+
+  /** Counts for each request in addition to its size. */
+  private static final int REQUEST_BYTES = 512;
+
+  private static final long SLICE_NANOS = Duration.ofMillis(5).toNanos();
+  private static final Duration RETRY_AFTER = Duration.ofMillis(200);
+
+  private static final class Share {
+    /** Completing one runs its request. */
+    final Queue<CompletableFuture<Void>> turns = new ArrayDeque<>();
+
+    long spentNanos;
+    boolean active; // It is in waiting, or its request runs.
+  }
+
+  private final Slots unanswered = new Slots(BYTES_MAX);
+  private final Executor thread;
+  private final LongSupplier cpuNanos;
+
+  /** Empty while the thread has no slice to run. */
+  @GuardedBy("this")
+  private final Map<String, Share> shares = new HashMap<>();
+
+  @GuardedBy("this")
+  private final Queue<Share> waiting =
+      new PriorityQueue<>(Comparator.comparingLong(share -> share.spentNanos));
+
+  /** Where a share begins that was idle. So it cannot save up time. */
+  @GuardedBy("this")
+  private long floorNanos;
+
+  /**
+   * @param cpuNanos the CPU time of the calling thread
+   */
+  RequestTurns(Executor thread, LongSupplier cpuNanos) {
+    this.thread = thread;
+    this.cpuNanos = cpuNanos;
+  }
+
+  /** Runs a request in its turn. Fails with THROTTLED if its queue has no room. */
+  <T> CompletableFuture<T> submit(
+      long owner, boolean heartbeat, int bytes, Supplier<CompletableFuture<T>> serve) {
+    String name = (heartbeat ? "heartbeats of " : "requests of ") + Owners.name(owner);
+    long size = (long) REQUEST_BYTES + bytes;
+    if (!unanswered.tryAcquire(name, size)) {
+      return CompletableFuture.failedFuture(
+          FlotillaException.throttled("too many requests wait for the coordinators", RETRY_AFTER));
+    }
+    CompletableFuture<Void> turn = new CompletableFuture<>();
+    CompletableFuture<T> response =
+        turn.thenCompose(now -> serve.get())
+            .whenComplete((value, fault) -> unanswered.release(name, size));
+    if (add(name, turn)) {
+      thread.execute(this::runSlice);
+    }
+    return response;
+  }
+
+  /** Returns whether a slice must be started. */
+  private synchronized boolean add(String name, CompletableFuture<Void> turn) {
+    boolean idle = shares.isEmpty();
+    Share share = shares.computeIfAbsent(name, any -> new Share());
+    share.turns.add(turn);
+    if (!share.active) {
+      share.active = true;
+      share.spentNanos = Math.max(share.spentNanos, floorNanos);
+      waiting.add(share);
+    }
+    return idle;
+  }
+
+  private void runSlice() {
+    long now = cpuNanos.getAsLong();
+    for (long end = now + SLICE_NANOS; now < end; ) {
+      Turn next = take();
+      if (next == null) {
+        return;
+      }
+      long before = now;
+      next.start.complete(null);
+      now = cpuNanos.getAsLong();
+      charge(next.share, now - before);
+    }
+    thread.execute(this::runSlice);
+  }
+
+  private record Turn(Share share, CompletableFuture<Void> start) {}
+
+  private synchronized @Nullable Turn take() {
+    Share share = waiting.poll();
+    if (share == null) {
+      shares.clear();
+      return null;
+    }
+    floorNanos = share.spentNanos;
+    return new Turn(share, share.turns.remove());
+  }
+
+  private synchronized void charge(Share share, long nanos) {
+    share.spentNanos += nanos;
+    share.active = !share.turns.isEmpty();
+    if (share.active) {
+      waiting.add(share);
+    }
+  }
+}

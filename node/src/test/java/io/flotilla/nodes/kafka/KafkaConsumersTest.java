@@ -9,12 +9,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.SubscriptionPattern;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -154,6 +157,9 @@ class KafkaConsumersTest {
       pollUntil(List.of(a, b), () -> read.size() >= 2 * PARTITIONS);
       assertThat(cluster.nodes.flotilla(0, "group", "describe", group))
           .contains("behind (4 events)");
+      TopicPartition rewound = a.assignment().iterator().next();
+      a.commitSync(Map.of(rewound, new OffsetAndMetadata(0)));
+      assertThat(a.committed(Set.of(rewound))).containsValue(new OffsetAndMetadata(0));
       a.commitSync();
       b.commitSync();
 

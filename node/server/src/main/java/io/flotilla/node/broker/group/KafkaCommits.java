@@ -11,7 +11,7 @@ import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
 import io.flotilla.proto.internal.v1.KafkaOffsets;
-import io.flotilla.proto.state.v1.CommitOffset;
+import io.flotilla.proto.state.v1.CommitOrder;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetState;
@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Commits offsets for Kafka clients. The coordinator checks the member and gives our generations;
@@ -59,31 +60,27 @@ record KafkaCommits(Router router, KafkaCalls calls, OffsetRouting offsets) {
               commits.keySet().removeAll(parts.failures.keySet());
               var commit =
                   new Commit(
-                      sender,
-                      commits,
-                      parts,
-                      forward,
-                      false,
-                      context.asking(OffsetParts.ANSWER_MAX));
-              return attempt(commit, List.copyOf(commits.keySet()), true)
+                      sender, commits, parts, forward, context.asking(OffsetParts.ANSWER_MAX));
+              return attempt(commit, List.copyOf(commits.keySet()), null)
                   .thenApply(done -> parts.results());
             });
   }
 
-  /** Unless {@code rewinds} is set, the partitions ignore offsets below their committed ones. */
   private record Commit(
       KafkaCallRequest sender,
       Map<PartitionId, OffsetState> states,
       OffsetParts parts,
       boolean forward,
-      boolean rewinds,
       RequestContext context) {}
 
   /**
    * The generation may rise between the check and the write. A fenced commit is checked once more:
    * then it has the new generation, or the coordinator tells why it has none.
+   *
+   * @param before the order from the first check, which the commit keeps; null at first
    */
-  private CompletableFuture<Void> attempt(Commit commit, List<PartitionId> ids, boolean first) {
+  private CompletableFuture<Void> attempt(
+      Commit commit, List<PartitionId> ids, @Nullable CommitOrder before) {
     if (ids.isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
@@ -101,46 +98,52 @@ record KafkaCommits(Router router, KafkaCalls calls, OffsetRouting offsets) {
       }
     }
     Map<PartitionId, RestoreGroup> fenced = new ConcurrentHashMap<>();
-    Set<PartitionId> lower = ConcurrentHashMap.newKeySet();
     return calls
         .call(request, commit.forward, commit.context)
         .thenCompose(
-            permit ->
-                OffsetParts.inSteps(
-                    updates(commit, ids, permit),
-                    commit.context,
-                    some -> write(commit, some, fenced, lower)))
-        .thenCompose(
-            done ->
-                first && !fenced.isEmpty()
-                    ? report(commit, fenced)
-                        .thenCompose(told -> attempt(commit, List.copyOf(fenced.keySet()), false))
-                    : CompletableFuture.completedFuture(null))
-        .thenCompose(done -> rewind(commit, List.copyOf(lower)));
+            permit -> {
+              CommitOrder order = before == null ? permit.getOrder() : before;
+              return write(commit, updates(commit, ids, permit, order), fenced)
+                  .thenCompose(refused -> takeOver(commit, refused, order, fenced))
+                  .thenCompose(
+                      done ->
+                          before == null && !fenced.isEmpty()
+                              ? report(commit, fenced)
+                                  .thenCompose(
+                                      told -> attempt(commit, List.copyOf(fenced.keySet()), order))
+                              : CompletableFuture.completedFuture(null));
+            });
   }
 
   /**
-   * A lower offset may come late from a former coordinator, and must not undo the commits of the
-   * next one. So it is written only after a majority has confirmed the coordinator, as for a fetch.
+   * Replaces commits of another leadership. If a majority confirms ours after those were seen, they
+   * are older. If they were replaced meanwhile, the client tries again.
    */
-  private CompletableFuture<Void> rewind(Commit commit, List<PartitionId> ids) {
-    if (ids.isEmpty()) {
+  private CompletableFuture<?> takeOver(
+      Commit commit,
+      List<OffsetUpdate> updates,
+      CommitOrder order,
+      Map<PartitionId, RestoreGroup> fenced) {
+    if (updates.isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
     var confirm =
         KafkaCallRequest.newBuilder()
             .setGroup(commit.sender.getGroup())
             .setFetch(KafkaOffsets.getDefaultInstance());
-    var again =
-        new Commit(
-            commit.sender, commit.states, commit.parts, commit.forward, true, commit.context);
     return calls
         .call(confirm, commit.forward, commit.context)
-        .thenCompose(leads -> attempt(again, ids, true));
+        .thenCompose(
+            leader -> {
+              if (leader.getOrder().getCommitterId() != order.getCommitterId()) {
+                throw FlotillaException.notLeader("the coordinator has changed", null);
+              }
+              return write(commit, updates, fenced);
+            });
   }
 
   private static List<OffsetUpdate> updates(
-      Commit commit, List<PartitionId> ids, KafkaCallResponse permit) {
+      Commit commit, List<PartitionId> ids, KafkaCallResponse permit, CommitOrder order) {
     List<OffsetUpdate> updates = new ArrayList<>();
     for (int i = 0; i < ids.size(); i++) {
       PartitionId id = ids.get(i);
@@ -150,8 +153,7 @@ record KafkaCommits(Router router, KafkaCalls calls, OffsetRouting offsets) {
           .getCommitBuilder()
           .setOffset(state.getOffset())
           .setKafka(state.getKafka())
-          .setForwardOnly(!commit.rewinds)
-          .setOrder(permit.getOrder());
+          .setOrder(order);
       if (command.getGeneration() == 0) {
         commit.parts.failures.put(
             id, KafkaRefusal.STALE_MEMBER_EPOCH.because("another member has the partition"));
@@ -162,41 +164,52 @@ record KafkaCommits(Router router, KafkaCalls calls, OffsetRouting offsets) {
     return updates;
   }
 
-  private CompletableFuture<Void> write(
-      Commit commit,
-      List<OffsetUpdate> updates,
-      Map<PartitionId, RestoreGroup> fenced,
-      Set<PartitionId> lower) {
-    return offsets
-        .updateAll(updates, commit.context)
-        .thenAccept(
-            results -> {
-              for (OffsetUpdate update : updates) {
-                FlotillaException why = OffsetParts.failure(results.get(update.id()));
-                if (why == null) {
-                  commit.parts.failures.remove(update.id());
-                  if (wasTooLow(update, Objects.requireNonNull(results.get(update.id())))) {
-                    lower.add(update.id());
-                  }
-                } else if (why.metadata().containsKey("generation")) {
-                  fenced.put(update.id(), report(update, why));
-                  commit.parts.failures.put(
-                      update.id(),
-                      KafkaRefusal.REBALANCE_IN_PROGRESS.because("" + why.getMessage()));
-                } else {
-                  commit.parts.failures.put(update.id(), OffsetParts.passing(why));
-                }
-              }
-            });
+  /** Returns the updates that met a commit of another leadership. They now name that commit. */
+  private CompletableFuture<List<OffsetUpdate>> write(
+      Commit commit, List<OffsetUpdate> updates, Map<PartitionId, RestoreGroup> fenced) {
+    List<OffsetUpdate> refused = new ArrayList<>();
+    return OffsetParts.inSteps(
+            updates,
+            commit.context,
+            some ->
+                offsets
+                    .updateAll(some, commit.context)
+                    .thenAccept(
+                        results ->
+                            some.forEach(
+                                one -> take(commit, one, results.get(one.id()), fenced, refused))))
+        .thenApply(done -> refused);
   }
 
-  private static boolean wasTooLow(OffsetUpdate update, OffsetRouting.Result result) {
-    CommitOffset sent = update.command().getCommit();
-    OffsetState stored = Objects.requireNonNull(result.outcome()).getCommittedOffset();
-    boolean superseded =
-        stored.getOrder().getCommitterId() == sent.getOrder().getCommitterId()
-            && stored.getOrder().getSequence() >= sent.getOrder().getSequence();
-    return sent.getForwardOnly() && sent.getOffset() < stored.getOffset() && !superseded;
+  private static void take(
+      Commit commit,
+      OffsetUpdate update,
+      OffsetRouting.@Nullable Result result,
+      Map<PartitionId, RestoreGroup> fenced,
+      List<OffsetUpdate> refused) {
+    Map<PartitionId, FlotillaException> failures = commit.parts.failures;
+    FlotillaException why = OffsetParts.failure(result);
+    if (why != null && why.metadata().containsKey("generation")) {
+      fenced.put(update.id(), report(update, why));
+      failures.put(update.id(), KafkaRefusal.REBALANCE_IN_PROGRESS.because("" + why.getMessage()));
+      return;
+    }
+    if (why != null) {
+      failures.put(update.id(), OffsetParts.passing(why));
+      return;
+    }
+    var outcome = Objects.requireNonNull(Objects.requireNonNull(result).outcome());
+    CommitOrder stored = outcome.getCommittedOffset().getOrder();
+    if (stored.getCommitterId() == update.command().getCommit().getOrder().getCommitterId()) {
+      failures.remove(update.id());
+      return;
+    }
+    failures.put(
+        update.id(),
+        KafkaRefusal.COORDINATOR_LOAD_IN_PROGRESS.because("another coordinator has committed"));
+    OffsetCommand.Builder again = update.command().toBuilder();
+    again.getCommitBuilder().setReplaces(stored);
+    refused.add(new OffsetUpdate(update.id(), again.build(), null));
   }
 
   private static RestoreGroup report(OffsetUpdate update, FlotillaException fenced) {

@@ -162,13 +162,8 @@ final class CommittedOffsetTable {
     }
     OffsetState.Builder next =
         now == null ? OffsetState.newBuilder() : inGeneration(now, command.getGeneration());
-    if (commit.hasKafka() && commit.getForwardOnly() && offset < next.getOffset()) {
-      return AppendOutcome.newBuilder()
-          .setCommittedOffset(next)
-          .build(); // Its metadata is old, too.
-    }
     if (commit.hasOrder()) {
-      if (isSuperseded(commit.getOrder(), next.getOrder())) {
+      if (isSuperseded(commit, next)) {
         return AppendOutcome.newBuilder().setCommittedOffset(next).build();
       }
       next.setOrder(commit.getOrder());
@@ -196,9 +191,12 @@ final class CommittedOffsetTable {
     return now.getGeneration() == generation ? now.toBuilder() : now.toBuilder().clearOrder();
   }
 
-  private static boolean isSuperseded(CommitOrder commit, CommitOrder last) {
-    return commit.getCommitterId() == last.getCommitterId()
-        && commit.getSequence() <= last.getSequence();
+  /** The commits of two Kafka coordinators have no order, so one must name what it replaces. */
+  private static boolean isSuperseded(CommitOffset commit, OffsetState.Builder stored) {
+    CommitOrder last = stored.getOrder();
+    return commit.getOrder().getCommitterId() == last.getCommitterId()
+        ? commit.getOrder().getSequence() <= last.getSequence()
+        : commit.hasKafka() && stored.hasOrder() && !last.equals(commit.getReplaces());
   }
 
   private static void mark(OffsetState.Builder next, PartitionState log) {

@@ -165,17 +165,26 @@ class CommittedOffsetsTest {
     assertThat(apply(commit(1, 2)).getCommittedOffset().getOffset()).as("no order").isEqualTo(2);
   }
 
+  private OffsetState commitOfKafka(long committer, long sequence, long offset, OffsetState seen) {
+    OffsetCommand.Builder command = commit(1, offset);
+    CommitOffset.Builder commit = command.getCommitBuilder().setReplaces(seen.getOrder());
+    commit.getKafkaBuilder().setMetadata("of " + committer);
+    commit.getOrderBuilder().setCommitterId(committer).setSequence(sequence);
+    return apply(command).getCommittedOffset();
+  }
+
   @Test
   void aLateCommitOfAFormerKafkaCoordinatorChangesNothing() {
-    var newer = commit(1, 9);
-    newer.getCommitBuilder().setForwardOnly(true).getKafkaBuilder().setMetadata("newer");
-    newer.getCommitBuilder().getOrderBuilder().setCommitterId(78).setSequence(1);
-    var stored = apply(newer).getCommittedOffset();
-    var late = commit(1, 4);
-    late.getCommitBuilder().setForwardOnly(true).getKafkaBuilder().setMetadata("late");
-    late.getCommitBuilder().getOrderBuilder().setCommitterId(77).setSequence(50);
+    OffsetState nothing = OffsetState.getDefaultInstance();
+    OffsetState first = commitOfKafka(76, 1, 5, nothing);
+    assertThat(commitOfKafka(78, 1, 2, nothing)).as("not confirmed yet").isEqualTo(first);
+    OffsetState rewound = commitOfKafka(78, 1, 2, first);
+    assertThat(rewound.getOffset()).isEqualTo(2);
 
-    assertThat(apply(late).getCommittedOffset()).isEqualTo(stored);
+    assertThat(commitOfKafka(76, 2, 9, nothing)).as("higher").isEqualTo(rewound);
+    assertThat(commitOfKafka(76, 3, 1, nothing)).as("lower").isEqualTo(rewound);
+    assertThat(commitOfKafka(77, 1, 9, first)).as("confirmed long ago").isEqualTo(rewound);
+    assertThat(commitOfKafka(78, 2, 1, nothing).getOffset()).as("the present one").isOne();
   }
 
   @Test

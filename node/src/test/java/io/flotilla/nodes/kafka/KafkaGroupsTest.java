@@ -4,17 +4,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.model.Coordinators;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListGroupsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
@@ -26,17 +34,20 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Classic members and offsets, request by request. */
 class KafkaGroupsTest {
   private static final TopicPartition FIRST = new TopicPartition("t", 0);
   private static final TopicPartition SECOND = new TopicPartition("t", 1);
+  private static final int HTTP = FreePorts.take();
   private static KafkaCluster cluster;
   private static Admin admin;
 
   @BeforeAll
   static void start(@TempDir Path dir) throws Exception {
-    cluster = new KafkaCluster(1, dir);
+    cluster = new KafkaCluster(1, dir, Map.of("FLOTILLA_HTTP_PORT", "" + HTTP));
     admin = cluster.admin();
     admin.createTopics(List.of(new NewTopic("t", 2, (short) 1))).all().get();
     try (RawClient client = new RawClient(cluster.port(1))) {
@@ -85,6 +96,72 @@ class KafkaGroupsTest {
     assertThat(offsets(group)).containsOnlyKeys(SECOND);
     admin.deleteConsumerGroups(List.of(group)).all().get();
     assertThat(offsets(group)).isEmpty();
+  }
+
+  private static String http(String path) throws IOException {
+    try (InputStream in = URI.create("http://127.0.0.1:" + HTTP + path).toURL().openStream()) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "consumer"})
+  void theToolsTheConsoleAndTheMetricsShowTheLagOfAGroup(String protocol) throws Exception {
+    String group = "lag-" + protocol;
+    admin.createTopics(List.of(new NewTopic(group, 1, (short) 1))).all().get();
+    try (var producer = cluster.producer();
+        var consumer =
+            cluster.consumer(
+                "group.id",
+                group,
+                "group.protocol",
+                protocol,
+                "enable.auto.commit",
+                false,
+                "fetch.max.wait.ms",
+                10)) {
+      for (int i = 0; i < 3; i++) {
+        producer.send(new ProducerRecord<>(group, "v")).get();
+      }
+      consumer.subscribe(List.of(group));
+      await()
+          .pollInSameThread()
+          .until(
+              () ->
+                  consumer.poll(Duration.ofMillis(20)).isEmpty()
+                      && !consumer.assignment().isEmpty());
+      consumer.commitSync(Map.of(new TopicPartition(group, 0), new OffsetAndMetadata(1)));
+
+      String member = consumer.groupMetadata().memberId();
+      assertThat(cluster.nodes.flotilla(0, "group", "describe", group, "-o", "json"))
+          .contains("kafka-" + protocol, member, "2 events");
+      assertThat(cluster.nodes.flotilla(0, "explain", "group", group)).contains("2 events");
+      assertThat(http("/api/pages/group?name=" + group))
+          .contains("kafka-" + protocol, member, "\"lagEvents\":2");
+      String series = "\\{[^}]*\"" + group + "\"[^}]*} ";
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(http("/metrics"))
+                      .containsPattern("flotilla_group_lag_events" + series + "2\\b")
+                      .containsPattern("flotilla_group_members" + series + "1\\b"));
+    }
+  }
+
+  @Test
+  void theOffsetsOfManyTopicsAreDeletedInOneRequest() throws Exception {
+    var topics =
+        IntStream.range(0, 10).mapToObj(i -> new NewTopic("many" + i, 2, (short) 1)).toList();
+    admin.createTopics(topics).all().get();
+    Map<TopicPartition, OffsetAndMetadata> all = new HashMap<>();
+    topics.forEach(one -> all.put(new TopicPartition(one.name(), 0), new OffsetAndMetadata(1)));
+    all.put(new TopicPartition("many0", 1), new OffsetAndMetadata(1));
+    admin.alterConsumerGroupOffsets("many", all).all().get();
+
+    all.remove(new TopicPartition("many1", 0));
+    admin.deleteConsumerGroupOffsets("many", all.keySet()).all().get();
+
+    assertThat(offsets("many")).containsOnlyKeys(new TopicPartition("many1", 0));
   }
 
   @Test
@@ -137,6 +214,9 @@ class KafkaGroupsTest {
       assertThat(offsets("leave")).containsEntry(FIRST, new OffsetAndMetadata(3));
       cluster.nodes.flotilla(0, "group", "remove-member", "leave", b.id);
       assertThat(b.heartbeat()).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
+      String removed = b.id;
+      assertThat(b.join().errorCode()).isEqualTo(Errors.UNKNOWN_MEMBER_ID.code());
+      assertThat(b.id).isEqualTo(removed);
       assertThat(cluster.nodes.flotilla(0, "explain", "group", "leave")).contains("no members");
       cluster.nodes.flotilla(
           0, "group", "reset", "leave", "--topic", "t", "--to", "earliest", "--yes");

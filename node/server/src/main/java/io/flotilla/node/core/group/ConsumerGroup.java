@@ -174,7 +174,11 @@ final class ConsumerGroup {
     if (gone != null) {
       fenceDue |= !gone.owned.isEmpty();
       if (isClassic()) {
-        change(row -> row.setKafka(row.getKafka().toBuilder().setRebalanceDue(true)));
+        var kafka = state.getKafka().toBuilder().setRebalanceDue(true);
+        if (members.isEmpty()) { // Kafka counts this as a rebalance.
+          kafka.setGeneration(GroupImage.nextGeneration(state.getKafka()));
+        }
+        change(row -> row.setKafka(kafka));
       }
       String how =
           switch (command.getReason()) {

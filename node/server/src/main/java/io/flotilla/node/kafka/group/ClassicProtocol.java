@@ -77,16 +77,30 @@ record ClassicProtocol(KafkaGroupApi groups, GroupApi admin) {
     } else {
       kafka.setOpaque(true);
     }
-    return GroupApis.asMember(groups, sent, call).thenApply(joined -> joined(joined, call));
+    return GroupApis.asMember(groups, sent, call)
+        .thenApply(joined -> joined(joined, call))
+        .exceptionally(
+            thrown -> {
+              FlotillaException why = StatusMapper.rejection(thrown);
+              if (!KafkaRefusal.UNKNOWN_MEMBER_ID.isIn(why)) {
+                throw why;
+              }
+              return refused(Errors.UNKNOWN_MEMBER_ID, request.memberId(), call);
+            });
+  }
+
+  private static JoinGroupResponseData refused(Errors error, String memberId, Call call) {
+    return new JoinGroupResponseData()
+        .setErrorCode(error.code())
+        .setMemberId(memberId)
+        .setProtocolName(call.version() >= 7 ? null : "");
   }
 
   private static JoinGroupResponseData joined(KafkaCallResponse joined, Call call) {
-    JoinGroupResponseData response = new JoinGroupResponseData().setMemberId(joined.getMemberId());
     if (joined.getIdRequired()) {
-      return response
-          .setErrorCode(Errors.MEMBER_ID_REQUIRED.code())
-          .setProtocolName(call.version() >= 7 ? null : "");
+      return refused(Errors.MEMBER_ID_REQUIRED, joined.getMemberId(), call);
     }
+    JoinGroupResponseData response = new JoinGroupResponseData().setMemberId(joined.getMemberId());
     call.add(joined.getSerializedSize());
     for (MemberState member : joined.getMembersList()) {
       response
@@ -153,7 +167,8 @@ record ClassicProtocol(KafkaGroupApi groups, GroupApi admin) {
       return leave(request.groupId(), new MemberIdentity().setMemberId(request.memberId()), call)
           .thenApply(one -> new LeaveGroupResponseData().setErrorCode(one.errorCode()));
     }
-    return GroupApis.inTurn(request.members(), call, one -> leave(request.groupId(), one, call))
+    // One at a time, since Call.admitMember would also exempt a concurrent removal from quotas.
+    return GroupApis.inParts(request.members(), 1, call, one -> leave(request.groupId(), one, call))
         .thenApply(all -> new LeaveGroupResponseData().setMembers(all));
   }
 

@@ -33,7 +33,8 @@ record FindCoordinator(KafkaGroupApi groups, TopologyApi topology) {
       FindCoordinatorRequestData request, Call call) {
     boolean batched = call.version() >= BATCHED_VERSION;
     List<String> keys = batched ? request.coordinatorKeys() : List.of(request.key());
-    return GroupApis.inTurn(keys, call, key -> find(request.keyType(), key, call))
+    return GroupApis.inParts(
+            keys, GroupApis.PARTS_AT_ONCE, call, key -> find(request.keyType(), key, call))
         .thenApply(
             found ->
                 batched

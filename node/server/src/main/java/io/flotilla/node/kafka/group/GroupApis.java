@@ -18,11 +18,17 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Lists the APIs of consumer groups, and has what their handlers share. Stateless. */
 public final class GroupApis {
+  /** How many groups or topics of one request are served at a time. */
+  static final int PARTS_AT_ONCE = 8;
+
+  private record Begun<R>(CompletableFuture<R> result) {}
+
   private GroupApis() {}
 
   public static List<Api<?>> all(Broker broker) {
@@ -74,23 +80,39 @@ public final class GroupApis {
         .thenCompose(admission -> groups.callAsMember(admission, request.build(), forwards(call)));
   }
 
-  /** Serves the parts of a request one after the other. Stops when the client has gone. */
-  static <P, R> CompletableFuture<List<R>> inTurn(
-      Collection<P> parts, Call call, Function<P, CompletableFuture<R>> serve) {
-    List<R> results = new ArrayList<>();
-    CompletableFuture<?> done = CompletableFuture.completedFuture(null);
+  /** Serves the parts of a request, so many at a time. Stops when the client has gone. */
+  static <P, R> CompletableFuture<List<R>> inParts(
+      Collection<P> parts, int atOnce, Call call, Function<P, CompletableFuture<R>> serve) {
+    return overlapping(
+        parts,
+        atOnce,
+        call,
+        part -> {
+          if (call.isOver()) {
+            throw new FlotillaException(
+                ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED, "the call has ended");
+          }
+          return serve.apply(part);
+        });
+  }
+
+  /**
+   * Parts begin in their order, and their results keep it. A failure stops the later parts, and is
+   * reported when no part runs any more.
+   */
+  static <P, R> CompletableFuture<List<R>> overlapping(
+      Collection<P> parts, int atOnce, Executor threads, Function<P, CompletableFuture<R>> serve) {
+    List<CompletableFuture<R>> results = new ArrayList<>();
+    CompletableFuture<?> before = CompletableFuture.completedFuture(null);
     for (P part : parts) {
-      done =
-          done.thenComposeAsync(
-              before -> {
-                if (call.isOver()) {
-                  throw new FlotillaException(
-                      ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED, "the call has ended");
-                }
-                return serve.apply(part).thenAccept(results::add);
-              },
-              call);
+      if (results.size() >= atOnce) {
+        before = CompletableFuture.allOf(before, results.get(results.size() - atOnce));
+      }
+      var begun = before.thenApplyAsync(room -> new Begun<>(serve.apply(part)), threads);
+      results.add(begun.thenCompose(Begun::result));
+      before = begun;
     }
-    return done.thenApply(all -> results);
+    return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
+        .thenApply(all -> results.stream().map(CompletableFuture::join).toList());
   }
 }

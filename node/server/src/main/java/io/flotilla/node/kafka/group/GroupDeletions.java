@@ -41,8 +41,11 @@ record GroupDeletions(KafkaGroupApi groups, GroupApi admin) {
   private CompletableFuture<DeleteGroupsResponseData> deleteGroups(
       DeleteGroupsRequestData request, Call call) {
     DeleteGroupsResponseData response = new DeleteGroupsResponseData();
-    return GroupApis.inTurn(
-            new LinkedHashSet<>(request.groupsNames()), call, name -> deleteGroup(name, call))
+    return GroupApis.inParts(
+            new LinkedHashSet<>(request.groupsNames()),
+            GroupApis.PARTS_AT_ONCE,
+            call,
+            name -> deleteGroup(name, call))
         .thenApply(
             results -> {
               response.results().addAll(results);
@@ -65,8 +68,11 @@ record GroupDeletions(KafkaGroupApi groups, GroupApi admin) {
         .thenCompose(admission -> groups.describeKafkaGroup(admission, request.groupId()))
         .thenCompose(
             group ->
-                GroupApis.inTurn(
-                    request.topics(), call, topic -> deleteOffsets(request.groupId(), topic, call)))
+                GroupApis.inParts(
+                    request.topics(),
+                    GroupApis.PARTS_AT_ONCE,
+                    call,
+                    topic -> deleteOffsets(request.groupId(), topic, call)))
         .thenApply(
             topics -> {
               response.topics().addAll(topics);

@@ -129,8 +129,9 @@ record GroupDescriptions(KafkaGroupApi groups, TopologyApi topology) {
   private CompletableFuture<DescribeGroupsResponseData> describe(
       DescribeGroupsRequestData request, Call call) {
     boolean operations = request.includeAuthorizedOperations();
-    return GroupApis.inTurn(
+    return GroupApis.inParts(
             request.groups(),
+            GroupApis.PARTS_AT_ONCE,
             call,
             name ->
                 read(name, call)
@@ -208,8 +209,9 @@ record GroupDescriptions(KafkaGroupApi groups, TopologyApi topology) {
   private CompletableFuture<ConsumerGroupDescribeResponseData> describeConsumers(
       ConsumerGroupDescribeRequestData request, Call call) {
     boolean operations = request.includeAuthorizedOperations();
-    return GroupApis.inTurn(
+    return GroupApis.inParts(
             request.groupIds(),
+            GroupApis.PARTS_AT_ONCE,
             call,
             name ->
                 read(name, call)
@@ -260,7 +262,7 @@ record GroupDescriptions(KafkaGroupApi groups, TopologyApi topology) {
         .setClientHost("/" + row.getHost())
         .setSubscribedTopicNames(
             row.hasKafka() ? row.getKafka().getNamesList() : row.getTopicsList())
-        .setSubscribedTopicRegex(Strings.emptyToNull(row.getKafka().getRegex()))
+        .setSubscribedTopicRegex(row.getKafka().getRegex())
         .setAssignment(assignment(byTopic(owned(row), topics)))
         .setTargetAssignment(assignment(byTopic(target, topics)))
         .setMemberType((byte) 1);

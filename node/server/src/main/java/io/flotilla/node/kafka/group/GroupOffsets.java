@@ -109,7 +109,7 @@ record GroupOffsets(KafkaGroupApi groups) {
     short version = call.version();
     List<OffsetFetchRequestGroup> asked =
         version >= BATCHED_VERSION ? request.groups() : List.of(onlyGroup(request));
-    return GroupApis.inTurn(asked, call, group -> fetch(group, call))
+    return GroupApis.inParts(asked, GroupApis.PARTS_AT_ONCE, call, group -> fetch(group, call))
         .thenApply(found -> new OffsetFetchResponse.Builder(found).build(version).data());
   }
 

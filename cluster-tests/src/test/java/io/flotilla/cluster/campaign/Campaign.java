@@ -129,8 +129,9 @@ final class Campaign {
     System.out.printf("%s: seed=%d on %d nodes%n", name, seed, cluster.size());
     Random random = new Random(seed);
     cluster.createTopic(topic, PARTITIONS);
-    FullLoad load =
-        FullLoad.start(cluster, new Target(topic, PARTITIONS, pause), random.nextLong());
+    // Kafka's clients double the load. Nodes that are saturated need minutes to catch up.
+    Target target = new Target(topic, PARTITIONS, cluster.hasKafka() ? 2 * pause : pause);
+    FullLoad load = FullLoad.start(cluster, target, random.nextLong());
     try (load) {
       Stage stage = new Stage(cluster, load, topic, PARTITIONS, random, kills, calms);
       List<Violation> stuck = new ArrayList<>();

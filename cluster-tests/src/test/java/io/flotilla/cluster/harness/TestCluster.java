@@ -267,6 +267,10 @@ public final class TestCluster
     return ids().map(this::server).collect(Collectors.joining(","));
   }
 
+  public boolean hasKafka() {
+    return ids().allMatch(id -> node(id).hasKafkaPort());
+  }
+
   /** The value of {@code bootstrap.servers}, after {@link #withKafka}. */
   public String kafkaServers() {
     return ids().map(id -> node(id).kafkaServer()).collect(Collectors.joining(","));

@@ -66,7 +66,7 @@ public final class FullLoad implements AutoCloseable {
     cluster.ids().forEach(node -> ask(node, random));
     admin = new TopicAdmin(cluster, target, random.nextLong(), history);
     kafka =
-        cluster.ids().allMatch(node -> cluster.node(node).hasKafkaPort())
+        cluster.hasKafka()
             ? Optional.of(KafkaWorkload.start(cluster, target, true, random.nextLong(), history))
             : Optional.empty();
   }

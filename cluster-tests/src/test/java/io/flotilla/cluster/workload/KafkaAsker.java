@@ -21,7 +21,8 @@ import org.apache.kafka.common.errors.RetriableException;
 
 /** Polls the bounds of the logs and the commits of the Kafka groups, as a lag monitor does. */
 final class KafkaAsker extends Client {
-  private static final long PAUSE_MS = 200;
+  /** Each partition of a request costs its leader a log entry. */
+  private static final int PAUSES = 5;
 
   private final Target target;
   private final History history;
@@ -29,7 +30,7 @@ final class KafkaAsker extends Client {
   private final Map<GroupProtocol, List<Long>> committed = new ConcurrentHashMap<>();
 
   KafkaAsker(TestCluster cluster, Target target, History history) {
-    super(cluster, "kafka-asker", 0, PAUSE_MS);
+    super(cluster, "kafka-asker", 0, PAUSES * target.pauseMillis());
     this.target = target;
     this.history = history;
     int timeout = KafkaClients.SHORT_TIMEOUT_MS;

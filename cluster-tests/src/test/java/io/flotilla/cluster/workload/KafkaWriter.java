@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 final class KafkaWriter extends Client {
   private static final int EVENTS_PER_STEP = 5;
 
+  /** A longer backlog of tiny batches would saturate the nodes after each fault. */
+  private static final int UNACKNOWLEDGED_MAX = 100;
+
   private final int id;
   private final Target target;
   private final History history;
@@ -33,7 +36,7 @@ final class KafkaWriter extends Client {
 
   @Override
   void step() {
-    for (int i = 0; i < EVENTS_PER_STEP; i++) {
+    for (int i = 0; i < EVENTS_PER_STEP && sequence - acknowledged() < UNACKNOWLEDGED_MAX; i++) {
       int partition = sequence % target.partitions();
       String value = id + "/" + sequence + "/kafka";
       Invocation invocation = history.invoke(id, sequence++, value);

@@ -58,7 +58,7 @@ final class ToolsComparison {
         for (int round = 1 - WARM_ROUNDS; round <= rounds; round++) {
           for (Cluster cluster : both) {
             Commands.signal("-CONT", cluster.peer.pids());
-            measure(cluster, round > 0);
+            measure(cluster, round);
             if (round == rounds) {
               killLeader(cluster);
             }
@@ -82,12 +82,14 @@ final class ToolsComparison {
     }
   }
 
-  private void measure(Cluster cluster, boolean counts) {
+  /** Rounds below 1 warm the nodes up, with the same work. */
+  private void measure(Cluster cluster, int round) {
     produce(cluster, "defaults", "");
-    if (counts) {
-      produce(cluster, "zstd", " --command-property compression.type=zstd");
-      consume(cluster);
-    } else {
+    produce(cluster, "zstd", " --command-property compression.type=zstd");
+    int written = Math.min(round, 1) + WARM_ROUNDS;
+    consume(cluster, "defaults", written);
+    consume(cluster, "zstd", written);
+    if (round < 1) {
       figures.clear();
     }
   }
@@ -120,15 +122,20 @@ final class ToolsComparison {
     return last;
   }
 
-  /** Reads what the warm-up and the first round have written. Joining the group is not counted. */
-  private void consume(Cluster cluster) {
-    int all = (WARM_ROUNDS + 1) * records * 3 / 2;
-    String output = tool(cluster, "ConsumerPerformance --topic defaults --num-records " + all);
+  /** Reads what the first rounds have written. Joining the group is not counted. */
+  private void consume(Cluster cluster, String topic, int rounds) {
+    Processes.Meter meter = Processes.of(cluster.peer.pids()).meter();
+    int all = rounds * records * 3 / 2;
+    String output = tool(cluster, "ConsumerPerformance --topic " + topic + " --num-records " + all);
     String[] last = output.strip().lines().reduce("", (any, later) -> later).split(", ", -1);
     if (Long.parseLong(last[4]) < all) {
       throw new IllegalStateException(cluster.peer.name() + ":\n" + output);
     }
-    add("consumer: MB/s", cluster, Double.parseDouble(last[9]) * RECORD_BYTES / 1e6);
+    add("consumer, " + topic + ": MB/s", cluster, Double.parseDouble(last[9]) * RECORD_BYTES / 1e6);
+    add(
+        "consumer, " + topic + ": nodes' CPU, s/GB",
+        cluster,
+        meter.cost((long) all * RECORD_BYTES).cpuSecondsPerGb());
   }
 
   private void killLeader(Cluster cluster) throws InterruptedException {

@@ -26,8 +26,8 @@ final class FirstBatches {
   enum Lower {
     NO,
     /**
-     * It may be on its way to a former leader. Clients repeat their lowest open batch first, so a
-     * second attempt shows that there is none.
+     * It may be on its way to a former leader, or have found no room here. Clients repeat their
+     * lowest open batch first, so a second attempt shows that there is none.
      */
     ELSEWHERE,
     HERE
@@ -44,11 +44,8 @@ final class FirstBatches {
    */
   private final Map<Key, Unacknowledged> lowest = new LinkedHashMap<>();
 
-  private long overflowNanos;
-
   FirstBatches(Time time) {
     this.time = time;
-    this.overflowNanos = time.nanos() - KEEP_NANOS;
   }
 
   /** Records an attempt. */
@@ -68,14 +65,9 @@ final class FirstBatches {
     lowest.remove(key);
     if (lowest.size() < TRACKED_MAX) {
       lowest.put(key, new Unacknowledged(sequence, now));
-    } else {
-      overflowNanos = now;
     }
     if (sequence == 0) {
       return Lower.NO;
-    }
-    if (now - overflowNanos < KEEP_NANOS) {
-      return Lower.HERE;
     }
     return earlier != null && distance == 0 ? Lower.NO : Lower.ELSEWHERE;
   }

@@ -47,11 +47,17 @@ class FirstBatchesTest {
   }
 
   @Test
-  void beyondTheLimitOnlySequenceZeroMayBeFirst() {
+  void beyondTheLimitAForgottenProducerRetriesUntilThereIsRoom() {
     for (int id = 1; id <= FirstBatches.TRACKED_MAX; id++) {
       assertThat(attempt(id, 7)).isEqualTo(Lower.ELSEWHERE);
     }
+    assertThat(List.of(attempt(9_999, 0), attempt(9_999, 1), attempt(9_999, 1)))
+        .containsExactly(Lower.NO, Lower.ELSEWHERE, Lower.ELSEWHERE);
 
-    assertThat(List.of(attempt(9_999, 0), attempt(9_999, 1))).containsExactly(Lower.NO, Lower.HERE);
+    assertThat(attempt(1, 7)).isEqualTo(Lower.NO);
+    batches.acknowledged(PARTITION, batch(1, 7));
+
+    assertThat(List.of(attempt(8_888, 4), attempt(8_888, 5), attempt(8_888, 4)))
+        .containsExactly(Lower.ELSEWHERE, Lower.HERE, Lower.NO);
   }
 }

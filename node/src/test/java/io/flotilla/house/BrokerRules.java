@@ -33,7 +33,7 @@ final class BrokerRules {
 
   /** The entry classes, and the types that a listener passes to them or implements. */
   private static final String ENTRIES =
-      ".*\\.(Broker|\\w+Api(\\$.*)?|Admission|Arrival|Credentials|Caller|CallAccount"
+      ".*\\.(Broker|\\w+Api(\\$.*)?|Admission|Arrival|Credentials|Caller|CallAccount|HeldCall"
           + "|ConnectionLogins(\\$.*)?|Login|RequestStream|ResponseStream|StatusMapper)";
 
   @ArchTest

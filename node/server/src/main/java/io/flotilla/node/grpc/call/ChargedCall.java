@@ -5,10 +5,10 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Message;
 import io.flotilla.node.broker.request.CallAccount;
 import io.flotilla.node.broker.request.Caller;
+import io.flotilla.node.broker.request.HeldCall;
 import io.flotilla.node.budget.Account;
 import io.flotilla.node.budget.Holding;
 import io.flotilla.node.budget.Pool;
-import io.flotilla.node.budget.Rooms;
 import io.flotilla.node.model.FlotillaException;
 import io.grpc.Context;
 import io.grpc.InternalMetadata;
@@ -23,9 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The first request is charged until the call ends, because handlers keep it. A later one is
  * charged until the handler asks for more, unless it calls {@link #keepRequest}. Thread-safe.
  */
-public final class ChargedCall implements CallAccount {
+public final class ChargedCall extends HeldCall {
 
   private static final Context.Key<ChargedCall> KEY = Context.key("flotilla-charged-call");
 
@@ -48,10 +46,7 @@ public final class ChargedCall implements CallAccount {
 
   private final ClientConnection connection;
   private final UnparsedFrames unparsed;
-  private final Holding heap;
-  private final AtomicInteger owners = new AtomicInteger(1);
   private final AtomicLong handledBytes = new AtomicLong();
-  private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
   private volatile Account account;
   private volatile boolean loggedIn;
   private volatile boolean closed;
@@ -81,10 +76,10 @@ public final class ChargedCall implements CallAccount {
   private final List<Runnable> postponed = new ArrayList<>(0);
 
   ChargedCall(ClientConnection connection) {
+    super(connection.socket().account().hold(Pool.HEAP));
     this.connection = connection;
     this.account = connection.socket().account();
     this.unparsed = new UnparsedFrames(connection.socket().buffers());
-    this.heap = account.hold(Pool.HEAP);
   }
 
   /** The call whose handler runs on this thread. */
@@ -175,6 +170,11 @@ public final class ChargedCall implements CallAccount {
     }
   }
 
+  @Override
+  protected Account account() {
+    return account;
+  }
+
   private void chargeTo(Account other) {
     if (!other.equals(account)) {
       account = other;
@@ -226,42 +226,10 @@ public final class ChargedCall implements CallAccount {
     }
   }
 
-  @Override
-  public void reserve(long bytes) {
-    if (!heap.tryAdd(bytes)) {
-      throw CallAccount.full();
-    }
-  }
-
-  @Override
-  public void add(long bytes) {
-    heap.add(bytes);
-  }
-
-  @Override
-  public boolean isDisconnected() {
-    return account.isClosed();
-  }
-
   /** Known before gRPC's last callback gets its turn. */
   @Override
   public boolean isOver() {
     return closed || isDisconnected();
-  }
-
-  @Override
-  public Rooms rooms() {
-    return account.rooms();
-  }
-
-  @Override
-  public boolean holdsMost(Pool pool) {
-    return account.holdsMost(pool);
-  }
-
-  @Override
-  public void whenEnded(Runnable task) {
-    var unused = ended.thenRun(task);
   }
 
   Duration connectionAge() {
@@ -312,12 +280,6 @@ public final class ChargedCall implements CallAccount {
     requestFits = true;
   }
 
-  @Override
-  public void keepUntil(CompletableFuture<?> work) {
-    owners.incrementAndGet();
-    var unused = work.whenComplete((done, thrown) -> disown());
-  }
-
   /** Called once, after gRPC's last callback. */
   void ended() {
     unparsed.close();
@@ -325,11 +287,5 @@ public final class ChargedCall implements CallAccount {
       stream.close();
     }
     disown();
-  }
-
-  private void disown() {
-    if (owners.decrementAndGet() == 0) {
-      heap.close();
-    }
   }
 }

@@ -6,12 +6,10 @@ import com.google.protobuf.Message;
 import io.flotilla.kafka.wire.protocol.ByteBufferAccessor;
 import io.flotilla.node.broker.access.Admission;
 import io.flotilla.node.broker.access.Arrival;
-import io.flotilla.node.broker.request.CallAccount;
 import io.flotilla.node.broker.request.Caller;
+import io.flotilla.node.broker.request.HeldCall;
 import io.flotilla.node.budget.Account;
 import io.flotilla.node.budget.Holding;
-import io.flotilla.node.budget.Pool;
-import io.flotilla.node.budget.Rooms;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
@@ -26,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,14 +32,11 @@ import org.jspecify.annotations.Nullable;
  * One request of a Kafka client, as its handler sees it. It is also the account of the broker's
  * calls for it. It ends when its response is sent, or its connection closes. Thread-safe.
  */
-public final class Call implements CallAccount {
+public final class Call extends HeldCall {
   private static final Map<Descriptor, MethodDescriptor> METHODS = new ConcurrentHashMap<>();
 
   private final Connection connection;
-  private final Holding heap;
   private final short version;
-  private final AtomicInteger owners = new AtomicInteger(1);
-  private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
   private final Queue<Caller> callers = new ConcurrentLinkedQueue<>();
   private volatile boolean loginEnded;
   private volatile String clientId = "";
@@ -51,8 +45,8 @@ public final class Call implements CallAccount {
   volatile boolean allowsNext;
 
   Call(Connection connection, Holding heap, short version) {
+    super(heap);
     this.connection = connection;
-    this.heap = heap;
     this.version = version;
   }
 
@@ -177,7 +171,8 @@ public final class Call implements CallAccount {
     return !loginEnded && callers.stream().allMatch(Caller::holds);
   }
 
-  private Account account() {
+  @Override
+  protected Account account() {
     return connection.transport.account();
   }
 
@@ -195,58 +190,14 @@ public final class Call implements CallAccount {
   }
 
   @Override
-  public void reserve(long bytes) {
-    if (!heap.tryAdd(bytes)) {
-      throw CallAccount.full();
-    }
-  }
-
-  @Override
-  public void add(long bytes) {
-    heap.add(bytes);
-  }
-
-  @Override
-  public Rooms rooms() {
-    return account().rooms();
-  }
-
-  @Override
-  public boolean holdsMost(Pool pool) {
-    return account().holdsMost(pool);
-  }
-
-  @Override
-  public boolean isDisconnected() {
-    return account().isClosed();
-  }
-
-  @Override
   public boolean isOver() {
     return ended.isDone() || isDisconnected();
-  }
-
-  @Override
-  public void keepUntil(CompletableFuture<?> work) {
-    owners.incrementAndGet();
-    var unused = work.whenComplete((done, thrown) -> disown());
-  }
-
-  @Override
-  public void whenEnded(Runnable task) {
-    var unused = ended.thenRun(task);
   }
 
   void end() {
     if (ended.complete(null)) {
       notePermission();
       disown();
-    }
-  }
-
-  private void disown() {
-    if (owners.decrementAndGet() == 0) {
-      heap.close();
     }
   }
 }

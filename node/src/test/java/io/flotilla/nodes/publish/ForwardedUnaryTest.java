@@ -3,9 +3,11 @@ package io.flotilla.nodes.publish;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.broker.request.PeerCalls;
+import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.nodes.fixture.ClusterFixture;
 import io.flotilla.nodes.fixture.Responses;
+import io.flotilla.proto.types.v1.BatchEncoding;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.EventList;
 import io.flotilla.proto.v1.FetchRequest;
@@ -103,6 +105,27 @@ class ForwardedUnaryTest extends ClusterFixture {
                 .build());
 
     assertThat(responses.reason()).isEqualTo(ErrorReason.ERROR_REASON_INVALID_ARGUMENT);
+  }
+
+  @Test
+  void aClientCannotSendABatchInKafkasEncoding() {
+    Responses<PublishStreamRequest, PublishStreamResponse> responses = new Responses<>();
+    var stream =
+        RequestContext.direct(ProducerServiceGrpc.newStub(cluster.channel(1)))
+            .publishStream(responses);
+    var request = PublishStreamRequest.newBuilder();
+    request.getOpenBuilder().setIndependentBatches(true);
+    stream.onNext(request.build());
+    request
+        .getBatchBuilder()
+        .setTopic(topic().getName())
+        .getEncodedBuilder()
+        .setEncoding(BatchEncoding.BATCH_ENCODING_KAFKA);
+    stream.onNext(request.build());
+    stream.onCompleted();
+
+    assertThat(responses.awaitEnd().get(1).getReject().getFailure().getMessage())
+        .contains("only for nodes");
   }
 
   @Test

@@ -71,7 +71,7 @@ final class BatchRouting {
     PublishBatch batch = pending.batch;
     CompletableFuture<TopicInfo> topic;
     try {
-      PublishChecks.check(batch, producer == null);
+      PublishChecks.check(batch, producer == null, context.account().isFromNode());
       context
           .caller()
           .require(Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC, batch.getTopic());

@@ -38,13 +38,13 @@ final class PublishChecks {
   }
 
   /** Validates a batch. Encoded events are checked by {@link #content} instead. */
-  static void check(PublishBatch batch, boolean independent) {
+  static void check(PublishBatch batch, boolean independent, boolean fromNode) {
     TopicName.check(batch.getTopic()); // A span keeps the name, and is not charged to the caller.
     if (!independent && (batch.hasProducer() || batch.getSequenceGaps())) {
       throw FlotillaException.invalid("producer and sequence_gaps require independent_batches");
     }
     boolean kafka = KafkaBatch.isIn(batch.getEncoded());
-    if ((kafka && !independent) || (batch.getKnownProducerOnly() && !kafka)) {
+    if ((kafka && !(independent && fromNode)) || (batch.getKnownProducerOnly() && !kafka)) {
       throw FlotillaException.invalid("encoding and known_producer_only are only for nodes");
     }
     if (independent && batch.hasProducer() != batch.hasFirstSequence()) {

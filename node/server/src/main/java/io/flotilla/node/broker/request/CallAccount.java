@@ -49,6 +49,11 @@ public interface CallAccount extends Executor {
     return false;
   }
 
+  /** Whether another node makes the call. Without security, this is only what the caller says. */
+  default boolean isFromNode() {
+    return false;
+  }
+
   /** Whether nobody waits for a response. */
   boolean isOver();
 

@@ -10,6 +10,7 @@ import io.flotilla.node.budget.Account;
 import io.flotilla.node.budget.Holding;
 import io.flotilla.node.budget.Pool;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.net.SenderHeaders;
 import io.grpc.Context;
 import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
@@ -50,6 +51,7 @@ public final class ChargedCall extends HeldCall {
   private volatile Account account;
   private volatile boolean loggedIn;
   private volatile boolean closed;
+  private volatile boolean fromNode;
 
   /** Null before the login, and for the nodes' own calls. */
   private volatile @Nullable Caller caller;
@@ -148,6 +150,7 @@ public final class ChargedCall extends HeldCall {
   /** Charges the caller from now on. */
   public void loggedIn(Caller who, MethodDescriptor<?, ?> method, Metadata headers) {
     loggedIn = true;
+    fromNode = who.isNode() || (who.standsForMany() && headers.containsKey(SenderHeaders.NODE));
     Account own = connection.loggedIn(who, method, headers);
     if (!own.equals(account)) {
       own.payForLogin(null);
@@ -156,6 +159,11 @@ public final class ChargedCall extends HeldCall {
     boolean internal = Parsing.isBetweenNodes(method);
     userAsNode = internal && !who.standsForMany() && !who.isNode();
     caller = userAsNode || (internal && who.standsForMany()) ? null : who;
+  }
+
+  @Override
+  public boolean isFromNode() {
+    return fromNode;
   }
 
   /** Whether a user calls a method that is for nodes. */

@@ -124,6 +124,9 @@ class KafkaAdminTest {
     expected.put(new NewTopic("placed", Map.of(0, List.of(1, 2))), "INVALID_REPLICA_ASSIGNMENT");
     expected.put(topic("__coordinators", Map.of()), "INVALID_TOPIC_EXCEPTION.*Reserved");
     expected.put(topic("a", Map.of("no.such", "1")), "INVALID_CONFIG.*no.such");
+    expected.put(
+        topic("lag", Map.of("max.compaction.lag.ms", "5000")),
+        "INVALID_CONFIG.*min.compaction.lag.ms, which is 60000");
     expected.put(topic("b", Map.of("segment.ms", "soon")), "INVALID_CONFIG");
     expected.put(topic("c", Map.of("message.timestamp.type", "LogAppendTime")), "INVALID_CONFIG");
     expected.put(topic("d", Map.of("min.insync.replicas", "3")), "INVALID_CONFIG.*2 of 3");

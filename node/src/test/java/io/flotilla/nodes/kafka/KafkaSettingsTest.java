@@ -119,6 +119,8 @@ class KafkaSettingsTest {
                 "1048588",
                 "min.cleanable.dirty.ratio",
                 "0.001",
+                "min.compaction.lag.ms",
+                "0",
                 "max.compaction.lag.ms",
                 "100"));
 
@@ -178,6 +180,15 @@ class KafkaSettingsTest {
     assertThat(own("e1")).isEqualTo(Map.of("cleanup.policy", "delete,compact"));
     assertThat(own("e2")).isEqualTo(Map.of("cleanup.policy", "compact", "flush.ms", "7"));
     assertThat(own("e3")).isEmpty();
+  }
+
+  @Test
+  void theMinimumCompactionLagCannotBeRaisedAboveTheMaximum() throws Exception {
+    create(topic("lags", Map.of("max.compaction.lag.ms", "60000")));
+    var raise = List.of(edit(OpType.SET, "min.compaction.lag.ms", "60001"));
+
+    assertThat(outcome(admin.incrementalAlterConfigs(Map.of(resource("lags"), raise)).all()))
+        .startsWith("INVALID_CONFIG: max.compaction.lag.ms is below min.compaction.lag.ms");
   }
 
   @Test

@@ -140,6 +140,7 @@ record ConfigChanges(Broker broker, TopicConfigs configs) {
     if (own.build().equals(topic.getOwnSettings())) {
       return CompletableFuture.completedFuture(AlterTopicResponse.getDefaultInstance());
     }
+    TopicConfigs.checkLags(own.build(), view.defaults());
     return call.ask(
         broker.topics()::alterTopic,
         difference(topic, own.build()).setValidateOnly(validateOnly).build());

@@ -106,6 +106,7 @@ record TopicChanges(Broker broker, TopicConfigs configs, int partitions) {
           config.value(),
           replicas);
     }
+    TopicConfigs.checkLags(request.getSettings(), view.defaults());
     call.reserve(TopicConfigs.DESCRIBED_BYTES);
     return call.ask(broker.topics()::createTopic, request.build())
         .thenApply(created -> result(created.getTopic(), view));

@@ -61,6 +61,17 @@ record TopicConfigs(int batchBytesMax) {
     }
   }
 
+  /** Throws INVALID_CONFIG if the maximum compaction lag cannot be met, as Kafka does. */
+  static void checkLags(TopicSettings own, TopicSettings defaults) {
+    TopicSettings all = defaults.toBuilder().mergeFrom(own).build();
+    if (all.getCompactionLagMaxMs() >= 0
+        && all.getCompactionLagMaxMs() < all.getCompactionLagMinMs()) {
+      throw Errors.INVALID_CONFIG.exception(
+          "max.compaction.lag.ms is below min.compaction.lag.ms, which is %d: lower that, too"
+              .formatted(all.getCompactionLagMinMs()));
+    }
+  }
+
   static void clear(TopicSettings.Builder own, TopicSetting setting) {
     Field field = setting.field();
     if (field != null) {

@@ -49,7 +49,7 @@ public record TopicSetting(
   private static final Validator ANY = (name, value) -> {};
   private static final String SEGMENTS = "None: there are no segment files.";
   private static final String FLUSHED = "None: a write is on disk before it is acknowledged.";
-  private static final String AS_SENT = "None: batches of Kafka clients are stored as they came.";
+  private static final String AS_SENT = "None: Kafka consumers get batches as they were sent.";
   private static final String UNCHECKED = "None: timestamps are not compared with the clock.";
   private static final String LOCAL = "None: there is no remote storage.";
   private static final String UNTHROTTLED = "None: there are no throttles for single replicas.";

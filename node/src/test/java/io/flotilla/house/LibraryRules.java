@@ -11,9 +11,13 @@ import static io.flotilla.house.HouseTest.NODE;
 import static io.flotilla.house.HouseTest.RAFT;
 import static io.flotilla.house.HouseTest.SECURITY;
 import static io.flotilla.house.HouseTest.TRACE;
+import static io.flotilla.house.HouseTest.WORK;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 
 /** Each library is used by one part of the code. */
@@ -83,6 +87,20 @@ final class LibraryRules {
           .should()
           .dependOnClassesThat()
           .areAssignableTo(ScheduledExecutorService.class);
+
+  @ArchTest
+  static final ArchRule asynchronousStepsNameTheirExecutor =
+      noClasses()
+          .that(resideInAnyPackage(NODE + "..", WORK))
+          .should()
+          .callMethodWhere(
+              DescribedPredicate.describe(
+                  "a CompletableFuture chooses the executor (see CommonPool)",
+                  call ->
+                      call.getTargetOwner().isAssignableTo(CompletionStage.class)
+                          && call.getName().matches(".*Async|defaultExecutor")
+                          && call.getTarget().getRawParameterTypes().stream()
+                              .noneMatch(type -> type.isEquivalentTo(Executor.class))));
 
   @ArchTest
   static final ArchRule onlyTheKafkaListenerUsesKafkasMessages =

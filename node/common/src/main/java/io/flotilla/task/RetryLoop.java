@@ -32,8 +32,7 @@ public record RetryLoop<E extends Throwable>(
           beforeRetry.accept(fault);
           return true;
         };
-    return new RetryLoop<>(
-        pause, fault -> fault, again, new CompletableFuture<Void>().defaultExecutor());
+    return new RetryLoop<>(pause, fault -> fault, again, CommonPool.EXECUTOR);
   }
 
   /** Completes with the first success, or the last error. The attempt may also throw. */

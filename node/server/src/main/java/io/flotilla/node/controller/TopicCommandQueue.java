@@ -7,6 +7,7 @@ import io.flotilla.proto.state.v1.DeleteTopic;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.TopicOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.task.CommonPool;
 import io.flotilla.task.Slots;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -138,7 +139,8 @@ final class TopicCommandQueue {
     var unused =
         proposed
             .orTimeout(RESPONSE_MAX.toMillis(), TimeUnit.MILLISECONDS) // Or the queue could hang.
-            .whenCompleteAsync((outcome, fault) -> answered(next, outcome, fault));
+            .whenCompleteAsync(
+                (outcome, fault) -> answered(next, outcome, fault), CommonPool.EXECUTOR);
   }
 
   private synchronized List<Change> next() {

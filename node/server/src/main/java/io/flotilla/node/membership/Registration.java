@@ -12,6 +12,7 @@ import io.flotilla.proto.state.v1.KafkaEndpoint;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.RegisterNode;
 import io.flotilla.retry.Backoff;
+import io.flotilla.task.CommonPool;
 import io.flotilla.task.RetryLoop;
 import java.time.Duration;
 import java.util.List;
@@ -95,7 +96,7 @@ public final class Registration implements AutoCloseable {
   private void compareAfterRecovery() {
     int now = router.image().recoveries();
     if (recoveries.getAndSet(now) < now) {
-      var unused = CompletableFuture.runAsync(this::compare);
+      var unused = CompletableFuture.runAsync(this::compare, CommonPool.EXECUTOR);
     }
   }
 
@@ -156,7 +157,7 @@ public final class Registration implements AutoCloseable {
         && addsEndpoints.compareAndSet(false, true)) {
       var unused =
           CompletableFuture.completedFuture(now)
-              .thenComposeAsync(due -> register())
+              .thenComposeAsync(due -> register(), CommonPool.EXECUTOR)
               .whenComplete((done, stopped) -> addsEndpoints.set(false));
     }
   }

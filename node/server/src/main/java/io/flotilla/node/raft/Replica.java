@@ -10,6 +10,7 @@ import io.flotilla.node.raft.group.RaftGroupStatus;
 import io.flotilla.node.raft.group.RaftGroupStatus.Role;
 import io.flotilla.node.raft.group.RaftMemberState;
 import io.flotilla.node.raft.ratis.LeaderInfo;
+import io.flotilla.task.CommonPool;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -107,7 +108,9 @@ public final class Replica {
     try {
       var read = submit(Message.EMPTY, RaftClientRequest.readRequestType());
       // Ratis completes reads while it iterates over them, and a callback may start the next one.
-      return (read.isDone() ? read : read.whenCompleteAsync((reply, fault) -> {}))
+      return (read.isDone()
+              ? read
+              : read.whenCompleteAsync((reply, fault) -> {}, CommonPool.EXECUTOR))
           .thenApply(reply -> null);
     } catch (RuntimeException e) { // Ratis 3.3.0 has no connection yet to a new leader.
       return CompletableFuture.failedFuture(e);

@@ -84,6 +84,11 @@ public final class KafkaBatch {
     return header.getInt(COUNT_AT);
   }
 
+  /** What the header says; it is not checked. */
+  public long maxTimestampMs() {
+    return header.getLong(MAX_TIMESTAMP_AT);
+  }
+
   public boolean isCompressed() {
     return codec() != KafkaCodecs.NONE;
   }

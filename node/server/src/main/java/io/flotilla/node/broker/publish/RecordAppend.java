@@ -22,6 +22,7 @@ import io.flotilla.proto.v1.ProducerSession;
 import io.flotilla.proto.v1.PublishBatch;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The append of one Kafka record batch. While there is no room for it, it waits and tries again: a
@@ -46,6 +47,7 @@ final class RecordAppend {
   private final Request request;
   private final Part part;
   private TraceSpan span = TraceSpan.NONE;
+  private volatile @Nullable PartitionId target;
   private volatile boolean forwarded;
   private volatile FirstBatches.Lower lower = FirstBatches.Lower.NO;
 
@@ -62,7 +64,10 @@ final class RecordAppend {
         topics
             .find(part.topic(), part.partition())
             .thenCompose(this::append)
-            .exceptionally(thrown -> new Outcome(-1, -1, forClient(StatusMapper.rejection(thrown))))
+            .exceptionally(
+                thrown ->
+                    new Outcome(
+                        -1, logStartOffset(), -1, forClient(StatusMapper.rejection(thrown))))
             .thenAccept(
                 done -> {
                   sent.complete(true);
@@ -89,16 +94,22 @@ final class RecordAppend {
     }
     PartitionId id = topic.partition(part.partition());
     PublishBatch batch = batch(topic, id, records);
+    target = id;
     span = sender.node().traces().publish(null, topic.name(), records.count());
     CompletableFuture<Ack> appended = attempt(topic, batch);
     AppendTrace.endWith(span, appended);
     return appended.thenApply(
         ack -> {
           request.session().firstBatches.acknowledged(id, records);
-          Partition local = sender.node().router().local(id);
-          return new Outcome(
-              ack.getFirstOffset(), local == null ? -1 : local.logStartOffset(), null);
+          long repeatedTimeMs = ack.getDuplicate() ? records.maxTimestampMs() : -1;
+          return new Outcome(ack.getFirstOffset(), logStartOffset(), repeatedTimeMs, null);
         });
+  }
+
+  private long logStartOffset() {
+    PartitionId id = target;
+    Partition local = id == null ? null : sender.node().router().local(id);
+    return local == null ? -1 : local.logStartOffset();
   }
 
   private PublishBatch batch(TopicInfo topic, PartitionId id, KafkaBatch records) {

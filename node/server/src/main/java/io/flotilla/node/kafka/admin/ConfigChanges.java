@@ -150,6 +150,9 @@ record ConfigChanges(Broker broker, TopicConfigs configs) {
     if (edit.operation == DELETE && !TopicSetting.ALL.containsKey(edit.name)) {
       return; // MirrorMaker deletes each setting that its source has, and leaves at the default.
     }
+    if (edit.operation != DELETE && edit.value == null) {
+      throw Errors.INVALID_REQUEST.exception(edit.name + " has no value");
+    }
     TopicSetting setting = TopicConfigs.named(edit.name);
     switch (edit.operation) {
       case SET -> configs.set(own, setting, edit.value, replicas);

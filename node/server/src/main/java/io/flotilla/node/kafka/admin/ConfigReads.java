@@ -142,6 +142,11 @@ record ConfigReads(Broker broker, TopicConfigs configs, NodeConfig node) {
             view -> {
               view.requireCluster(Operation.OPERATION_DESCRIBE);
               var response = new ListConfigResourcesResponseData();
+              if (request.resourceTypes().stream()
+                  .map(ConfigResource.Type::forId)
+                  .anyMatch(ConfigResource.Type.UNKNOWN::equals)) {
+                return response.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
+              }
               if (call.version() > 0) { // Version 0 lists only client metrics.
                 Collection<Integer> nodes =
                     call.connection().listener().isSingle()

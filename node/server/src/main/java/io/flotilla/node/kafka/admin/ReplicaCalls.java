@@ -108,7 +108,10 @@ record ReplicaCalls(Broker broker, String dir) {
         .thenApply(
             view -> {
               view.requireCluster(Operation.OPERATION_CONFIGURE);
-              var response = new AlterPartitionReassignmentsResponseData().setErrorMessage(null);
+              var response =
+                  new AlterPartitionReassignmentsResponseData()
+                      .setAllowReplicationFactorChange(request.allowReplicationFactorChange())
+                      .setErrorMessage(null);
               for (var topic : request.topics()) {
                 response
                     .responses()

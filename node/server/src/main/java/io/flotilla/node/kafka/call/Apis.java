@@ -4,6 +4,8 @@ import io.flotilla.kafka.wire.message.ApiVersionsRequestData;
 import io.flotilla.kafka.wire.message.ApiVersionsResponseData;
 import io.flotilla.kafka.wire.message.ApiVersionsResponseData.ApiVersion;
 import io.flotilla.kafka.wire.protocol.ApiKeys;
+import io.flotilla.kafka.wire.protocol.Errors;
+import io.flotilla.kafka.wire.requests.ApiVersionsRequest;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -23,11 +25,17 @@ public final class Apis {
             0,
             4,
             ApiVersionsRequestData.class,
-            (request, call) -> CompletableFuture.completedFuture(versions())));
+            (request, call) -> CompletableFuture.completedFuture(answer(request, call))));
   }
 
   @Nullable Api<?> get(short key) {
     return byKey.get(key);
+  }
+
+  private ApiVersionsResponseData answer(ApiVersionsRequestData request, Call call) {
+    return new ApiVersionsRequest(request, call.version()).isValid()
+        ? versions()
+        : new ApiVersionsResponseData().setErrorCode(Errors.INVALID_REQUEST.code());
   }
 
   ApiVersionsResponseData versions() {

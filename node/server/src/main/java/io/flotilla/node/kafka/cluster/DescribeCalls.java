@@ -32,6 +32,8 @@ public record DescribeCalls(Metadata metadata) {
   /** The endpoint type of brokers. Nodes have no other. */
   private static final byte BROKERS = 1;
 
+  private static final byte CONTROLLERS = 2;
+
   /** The most partitions of a page, as in Kafka. */
   private static final int PARTITIONS_MAX = 2_000;
 
@@ -50,9 +52,13 @@ public record DescribeCalls(Metadata metadata) {
       DescribeClusterRequestData request, Call call) {
     DescribeClusterResponseData response = new DescribeClusterResponseData();
     if (request.endpointType() != BROKERS) {
+      Errors error =
+          request.endpointType() == CONTROLLERS
+              ? Errors.MISMATCHED_ENDPOINT_TYPE
+              : Errors.UNSUPPORTED_ENDPOINT_TYPE;
       return CompletableFuture.completedFuture(
           response
-              .setErrorCode(Errors.MISMATCHED_ENDPOINT_TYPE.code())
+              .setErrorCode(error.code())
               .setErrorMessage("this is a broker's port: use bootstrap.servers"));
     }
     return metadata

@@ -89,13 +89,17 @@ public record Fetch(RecordReadApi reader) {
       for (FetchPartition one : topic.partitions()) {
         Read read = reads.next();
         FlotillaException why = read.failure();
-        boolean listsAborted = why != null || request.isolationLevel() == READ_COMMITTED;
+        Errors error = why == null ? Errors.NONE : error(why);
+        boolean listsAborted =
+            why == null
+                ? request.isolationLevel() == READ_COMMITTED
+                : error != Errors.OFFSET_OUT_OF_RANGE;
         answered
             .partitions()
             .add(
                 new PartitionData()
                     .setPartitionIndex(one.partition())
-                    .setErrorCode((why == null ? Errors.NONE : error(why)).code())
+                    .setErrorCode(error.code())
                     .setHighWatermark(read.highWatermark())
                     .setLastStableOffset(read.highWatermark())
                     .setLogStartOffset(read.logStartOffset())

@@ -26,13 +26,13 @@ public record InitProducerId(PublishApi publisher) {
 
   private CompletableFuture<InitProducerIdResponseData> serve(
       InitProducerIdRequestData request, Call call) {
+    if ("".equals(request.transactionalId())
+        || (request.producerId() == -1) != (request.producerEpoch() == -1)) {
+      return refused(Errors.INVALID_REQUEST);
+    }
     if (request.transactionalId() != null) {
       // There are no transactions. librdkafka retries most other errors until its timeout.
-      return CompletableFuture.completedFuture(
-          new InitProducerIdResponseData()
-              .setErrorCode(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code())
-              .setProducerId(-1)
-              .setProducerEpoch((short) -1));
+      return refused(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
     }
     OpenProducerRequest open = OpenProducerRequest.newBuilder().setExplicitPartitions(true).build();
     return call.ask(publisher::openProducer, open)
@@ -40,6 +40,14 @@ public record InitProducerId(PublishApi publisher) {
             opened ->
                 new InitProducerIdResponseData()
                     .setProducerId(opened.getProducer().getProducerId()));
+  }
+
+  private static CompletableFuture<InitProducerIdResponseData> refused(Errors error) {
+    return CompletableFuture.completedFuture(
+        new InitProducerIdResponseData()
+            .setErrorCode(error.code())
+            .setProducerId(-1)
+            .setProducerEpoch((short) -1));
   }
 
   private static Errors error(FlotillaException why) {

@@ -1,5 +1,7 @@
 package io.flotilla.node.kafka.data;
 
+import com.google.common.collect.Multiset;
+import com.google.common.collect.TreeMultiset;
 import io.flotilla.kafka.wire.message.ListOffsetsRequestData;
 import io.flotilla.kafka.wire.message.ListOffsetsRequestData.ListOffsetsPartition;
 import io.flotilla.kafka.wire.message.ListOffsetsRequestData.ListOffsetsTopic;
@@ -23,6 +25,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.ListOffsetsRequest;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -51,24 +54,30 @@ public record Offsets(RecordReadApi reader) {
         questions.add(new Question(topic.name(), one.partitionIndex(), one.timestamp()));
       }
     }
-    return ask(questions, call).thenApply(answers -> listed(request, answers));
+    return ask(questions, call).thenApply(answers -> listed(request, questions, answers));
   }
 
   private static ListOffsetsResponseData listed(
-      ListOffsetsRequestData request, Iterator<Answer> answers) {
+      ListOffsetsRequestData request, List<Question> questions, Iterator<Answer> answers) {
+    // Sorted, since a client can choose names and numbers whose hashes collide.
+    Multiset<Question> named =
+        TreeMultiset.create(
+            Comparator.comparing(Question::topic).thenComparingInt(Question::partition));
+    named.addAll(questions);
     ListOffsetsResponseData response = new ListOffsetsResponseData();
     for (ListOffsetsTopic topic : request.topics()) {
       ListOffsetsTopicResponse answered = new ListOffsetsTopicResponse().setName(topic.name());
       for (ListOffsetsPartition one : topic.partitions()) {
         Answer answer = answers.next();
-        answered
-            .partitions()
-            .add(
-                new ListOffsetsPartitionResponse()
-                    .setPartitionIndex(one.partitionIndex())
-                    .setErrorCode(code(answer))
-                    .setOffset(answer.offset())
-                    .setTimestamp(answer.timestampMs()));
+        var found = new ListOffsetsPartitionResponse().setPartitionIndex(one.partitionIndex());
+        // A partition that is named twice gets one error, as in Kafka.
+        int times = named.setCount(new Question(topic.name(), one.partitionIndex(), 0), 0);
+        if (times > 1) {
+          answered.partitions().add(found.setErrorCode(Errors.INVALID_REQUEST.code()));
+        } else if (times == 1) {
+          found.setOffset(answer.offset()).setTimestamp(answer.timestampMs());
+          answered.partitions().add(found.setErrorCode(code(answer)));
+        }
       }
       response.topics().add(answered);
     }

@@ -30,6 +30,7 @@ import io.flotilla.retry.ErrorCatalogue;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,13 @@ import org.jspecify.annotations.Nullable;
 public record Produce(RecordPublishApi publisher) {
 
   private static final int ZSTD_SINCE = 7;
+
+  /** The errors with which Kafka reports the start of the log. */
+  private static final Set<Errors> WITH_LOG_START =
+      Set.of(
+          Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
+          Errors.INVALID_PRODUCER_EPOCH,
+          Errors.INVALID_RECORD);
 
   /**
    * Versions 0 to 2 close the connection, as in Kafka 4. They are listed because older releases of
@@ -112,9 +120,13 @@ public record Produce(RecordPublishApi publisher) {
     if (why == null) {
       return new PartitionProduceResponse()
           .setBaseOffset(outcome.firstOffset())
+          .setLogAppendTimeMs(outcome.repeatedTimeMs())
           .setLogStartOffset(outcome.logStartOffset());
     }
     PartitionProduceResponse response = rejected(error(why)).setErrorMessage(why.getMessage());
+    if (WITH_LOG_START.contains(error(why))) {
+      response.setLogStartOffset(outcome.logStartOffset());
+    }
     String index = why.metadata().get(RecordPublishApi.EVENT_INDEX);
     if (index != null) {
       response

@@ -93,7 +93,6 @@ public final class FlotillaNode implements AutoCloseable {
   private final PeerChannels channels;
   private final AddressBook book;
   private final NodeProbe probe;
-  private final Router router;
   private final Membership membership;
   private final MemberRepair members;
   private final ReplicaBalancer replicas;
@@ -110,7 +109,8 @@ public final class FlotillaNode implements AutoCloseable {
   private final Traces traces;
   private volatile Stage stage = Stage.FORMING;
 
-  // RoleChanges uses these, too.
+  // RoleChanges or tests use these, too.
+  final Router router;
   final BiConsumer<String, Throwable> fatal;
   final IdentityCheck identity;
   final LocalMetadata metadata = new LocalMetadata(images);

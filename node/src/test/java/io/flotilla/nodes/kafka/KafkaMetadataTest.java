@@ -3,19 +3,29 @@ package io.flotilla.nodes.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.flotilla.node.router.Route;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -81,6 +91,68 @@ class KafkaMetadataTest {
       found = client.call(12, ask().setTopics(byId.toList()), MetadataResponseData.class);
       assertThat(found.topics().stream().map(topic -> topic.name() + " " + topic.errorCode()))
           .containsExactly("orders 0", "null " + Errors.UNKNOWN_TOPIC_ID.code());
+    }
+  }
+
+  @Test
+  void aNodeWhoseMetadataLagsDoesNotSayThatATopicIsMissing() throws Exception {
+    int lagging = cluster.nodes.router(1).metadataLeader() instanceof Route.Here ? 2 : 1;
+    CountDownLatch held = new CountDownLatch(1);
+    CountDownLatch released = new CountDownLatch(1);
+    Runnable forget =
+        cluster
+            .nodes
+            .router(lagging)
+            .onImage(
+                () -> {
+                  held.countDown();
+                  Uninterruptibles.awaitUninterruptibly(released);
+                });
+    var describe = new DescribeConfigsRequestData();
+    describe
+        .resources()
+        .add(
+            new DescribeConfigsResource()
+                .setResourceType(ConfigResource.Type.TOPIC.id())
+                .setResourceName("late"));
+    try (RawClient admin = new RawClient(cluster.port(lagging));
+        RawClient client = new RawClient(cluster.port(lagging))) {
+      try {
+        createThrough(3, "early");
+        assertThat(held.await(30, TimeUnit.SECONDS)).isTrue();
+        createThrough(3, "late");
+
+        // Its first attempt to catch up fails no later than that of the next request.
+        admin.send(4, describe);
+        var found = client.call(12, ask("orders", "late"), MetadataResponseData.class);
+
+        assertThat(found.topics().stream().map(topic -> Errors.forCode(topic.errorCode())))
+            .containsExactly(Errors.NONE, Errors.LEADER_NOT_AVAILABLE);
+      } finally {
+        forget.run();
+        released.countDown();
+      }
+      assertThat(admin.receive(DescribeConfigsResponseData.class).results().get(0).errorCode())
+          .as("an admin call tries again until the node has caught up")
+          .isZero();
+      assertThat(client.call(12, ask("late"), MetadataResponseData.class).topics())
+          .allMatch(topic -> topic.errorCode() == 0);
+    }
+  }
+
+  /** Does not wait for the topic's replicas. */
+  private static void createThrough(int node, String topic) throws IOException {
+    var request = new CreateTopicsRequestData();
+    request
+        .topics()
+        .add(
+            new CreatableTopic()
+                .setName(topic)
+                .setNumPartitions(1)
+                .setReplicationFactor((short) 3));
+    try (RawClient client = new RawClient(cluster.port(node))) {
+      client.send(7, request);
+      await().until(() -> cluster.nodes.router(node).image().topic(topic) != null);
     }
   }
 

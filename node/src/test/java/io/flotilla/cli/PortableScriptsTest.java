@@ -23,6 +23,7 @@ final class PortableScriptsTest {
         "flotilla",
         "node/tools/src/console/build",
         "docker/build.sh",
+        "node/src/dist/copied",
         "node/src/dist/stage",
         "proto/package",
         "client/examples/ruby/build"

@@ -90,7 +90,10 @@ class InstallTest {
         .contains("proto/flotilla/v1/event.proto")
         .noneMatch(file -> file.startsWith("proto/flotilla/internal"));
     assertThat(server.run("cat /opt/flotilla/THIRD-PARTY.txt"))
-        .contains("org.rocksdb:rocksdbjni", "The web console contains preact");
+        .contains(
+            "org.rocksdb:rocksdbjni",
+            "org.apache.kafka:kafka-clients",
+            "The web console contains preact");
   }
 
   private void assertCommandLineHasNoServer(Machine desk) {

@@ -5,6 +5,8 @@ export interface Setting {
   name: string;
   kind: 'time' | 'bytes' | 'percent' | 'cleanup' | 'boolean';
   text: string;
+  /** What is shown if the setting has no value. */
+  unset?: string;
 }
 
 export const SETTINGS: Setting[] = [
@@ -16,6 +18,7 @@ export const SETTINGS: Setting[] = [
   { name: 'compaction.dirty.percent', kind: 'percent', text: 'Compaction starts when this share of a partition is new' },
   { name: 'tombstone.retention', kind: 'time', text: 'Time that a tombstone is kept' },
   { name: 'compress', kind: 'boolean', text: 'The leader compresses batches that arrive uncompressed: true, false' },
+  { name: 'message.bytes.max', kind: 'bytes', text: 'Largest event, or record batch of a Kafka client: 100KiB', unset: 'batch.max-bytes' },
 ];
 
 const TIMES: Record<string, number> = { ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5 };
@@ -23,7 +26,7 @@ const SIZES: Record<string, number> = { '': 1, B: 1, KIB: 2 ** 10, MIB: 2 ** 20,
 
 /** Formats a value for display. */
 export function shown(setting: Setting, value: string | number | undefined): string {
-  if (value === undefined) return '';
+  if (value === undefined) return setting.unset ?? '';
   if (typeof value === 'string') return value;
   if (value < 0) return 'unlimited';
   switch (setting.kind) {

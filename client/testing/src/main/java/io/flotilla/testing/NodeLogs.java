@@ -72,7 +72,9 @@ final class NodeLogs {
       taker.listen(context.getLogger("org.apache.ratis"), Level.WARN);
       taker.listen(context.getLogger("flotilla.audit"), Level.INFO);
       // Without a configuration, Logback prints DEBUG lines, even for each network frame.
-      for (String name : List.of("io.grpc.netty.shaded", "io.micrometer", "io.flotilla.client")) {
+      for (String name :
+          List.of(
+              "io.grpc.netty.shaded", "io.micrometer", "io.flotilla.client", "org.apache.kafka")) {
         Logger library = context.getLogger(name);
         if (library.getLevel() == null && library.isDebugEnabled()) {
           library.setLevel(Level.INFO);

@@ -3,6 +3,7 @@ package io.flotilla.cluster.compare;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.flotilla.cluster.harness.KafkaLogging;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -94,7 +95,7 @@ final class KafkaPeer implements Peer {
   public void start() {
     try {
       Files.createDirectories(folder);
-      Files.writeString(folder.resolve("log4j2.properties"), LOGGING);
+      Files.writeString(folder.resolve("log4j2.properties"), KafkaLogging.PROPERTIES);
       String cluster = tool(classPath(), STORAGE, "random-uuid").strip();
       for (int broker = 1; broker <= BROKERS; broker++) {
         Path properties = folder.resolve(broker + ".properties");
@@ -149,17 +150,6 @@ final class KafkaPeer implements Peer {
             client(broker),
             folder.resolve(broker + ".data"));
   }
-
-  private static final String LOGGING =
-      """
-      status = error
-      appender.out.type = Console
-      appender.out.name = out
-      appender.out.layout.type = PatternLayout
-      appender.out.layout.pattern = [%d] %p %m (%c)%n
-      rootLogger.level = warn
-      rootLogger.appenderRef.out.ref = out
-      """;
 
   private String classPath() {
     return home.resolve("cluster-tests/target/kafka/lib") + "/*";

@@ -2,6 +2,7 @@ package io.flotilla.cluster.ecosystem;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.cluster.harness.KafkaLogging;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.Typed;
 import java.io.IOException;
@@ -44,16 +45,6 @@ final class Programs implements BeforeEachCallback, AfterEachCallback {
           "kafka-consumer-groups.sh", "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
           "connect-distributed.sh", "org.apache.kafka.connect.cli.ConnectDistributed",
           "connect-mirror-maker.sh", "org.apache.kafka.connect.mirror.MirrorMaker");
-  private static final String LOGGING =
-      """
-      status = error
-      appender.out.type = Console
-      appender.out.name = out
-      appender.out.layout.type = PatternLayout
-      appender.out.layout.pattern = [%d] %p %m (%c)%n
-      rootLogger.level = warn
-      rootLogger.appenderRef.out.ref = out
-      """;
 
   private final Deque<Typed> started = new ArrayDeque<>();
   private @Nullable Path folder;
@@ -63,7 +54,7 @@ final class Programs implements BeforeEachCallback, AfterEachCallback {
     // PostgreSQL runs as another user, and must reach its own folder in here.
     folder = Files.createTempDirectory("flotilla-programs-");
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx--x--x"));
-    write("log4j2.properties", LOGGING);
+    write("log4j2.properties", KafkaLogging.PROPERTIES);
   }
 
   Path folder() {

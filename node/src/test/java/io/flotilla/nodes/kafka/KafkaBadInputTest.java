@@ -32,15 +32,21 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Hostile clients stay within their budget, and another user is served meanwhile. */
 @Tag("long")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class KafkaBadInputTest {
   private static final Duration SOON = Duration.ofSeconds(30);
+  private static final boolean NIGHT = Boolean.getBoolean("flotilla.night");
   private static SecuredKafka cluster;
+  private static RawClient silent;
   private static Budget budget;
   private static User mallory;
   private static User neighbour;
@@ -50,7 +56,10 @@ class KafkaBadInputTest {
 
   @BeforeAll
   static void start(@TempDir Path dir) throws Exception {
-    cluster = new SecuredKafka(1, dir);
+    // By day the budget is the smallest possible, since filling it through TLS takes long.
+    cluster =
+        new SecuredKafka(1, dir, NIGHT ? Map.of() : Map.of("grpc.publish-bytes-max", "32MiB"));
+    silent = new RawClient(cluster.port(1)); // Its time runs out during the other tests.
     budget = cluster.nodes.broker(1).budget();
     cluster.nodes.flotilla("topic", "create", "orders");
     mallory = cluster.user("mallory", "--publish", "orders");
@@ -58,7 +67,8 @@ class KafkaBadInputTest {
   }
 
   @AfterAll
-  static void stop() {
+  static void stop() throws IOException {
+    silent.close();
     cluster.close();
   }
 
@@ -126,10 +136,11 @@ class KafkaBadInputTest {
 
   @Test
   void slowSendersPayOnlyForWhatTheyHaveSent() throws IOException {
-    for (int i = 0; i < 40; i++) {
+    int senders = NIGHT ? 40 : 8;
+    for (int i = 0; i < senders; i++) {
       keep(cluster.raw(1, mallory)).write(Bytes.concat(Ints.toByteArray(16 << 20), new byte[100]));
     }
-    await().until(() -> budget.held(Pool.BUFFERS) >= 40 * 100);
+    await().until(() -> budget.held(Pool.BUFFERS) >= senders * 100L);
     assertThat(budget.held(Pool.BUFFERS) + budget.held(Pool.HEAP)).isLessThan(8 << 20);
   }
 
@@ -152,6 +163,8 @@ class KafkaBadInputTest {
   @Test
   void aClientThatNeverReadsIsNoLongerRead() throws IOException {
     Socket tcp = keep(new Socket(InetAddress.getLoopbackAddress(), cluster.port(1)));
+    tcp.setSendBufferSize(64 << 10); // Megabytes would take long to fill.
+    tcp.setReceiveBufferSize(64 << 10);
     RawClient client = new RawClient(cluster.encrypt(tcp));
     logIn(client, mallory);
     var invalid = new MetadataRequestData.MetadataRequestTopic().setName(" ".repeat(30_000));
@@ -181,14 +194,15 @@ class KafkaBadInputTest {
   }
 
   @Test
-  void thousandsOfPipelinedRequestsAreAnsweredAndReleased() throws IOException {
+  void manyPipelinedRequestsAreAnsweredAndReleased() throws IOException {
     RawClient client = keep(cluster.raw(1, mallory));
     ByteArrayOutputStream all = new ByteArrayOutputStream();
-    for (int i = 0; i < 2_000; i++) {
+    int requests = NIGHT ? 2_000 : 300;
+    for (int i = 0; i < requests; i++) {
       all.write(client.frameOf(12, new MetadataRequestData().setTopics(null)));
     }
     client.write(all.toByteArray());
-    for (int i = 0; i < 2_000; i++) {
+    for (int i = 0; i < requests; i++) {
       assertThat(client.receive(MetadataResponseData.class).topics()).hasSize(1);
     }
     awaitReleased(Pool.HEAP);
@@ -196,14 +210,18 @@ class KafkaBadInputTest {
   }
 
   @Test
-  void silentConnectionsAreEvictedAndTheRestRunOutOfTime() throws IOException {
-    for (int i = 0; i < 2_000; i++) {
+  @Order(Integer.MAX_VALUE)
+  void silentConnectionsRunOutOfTimeOrAreEvicted() throws IOException {
+    assertThat(silent.isClosedByNode()).isTrue();
+    for (int i = 0; i < (NIGHT ? 2_000 : 1_100); i++) {
       keep(new RawClient(cluster.port(1)));
     }
     RawClient honest = keep(cluster.raw(1, neighbour));
     assertThat(budget.held(Pool.NEW_CONNECTIONS)).isBetween(1L, 1_010L);
 
-    awaitReleased(Pool.NEW_CONNECTIONS);
+    if (NIGHT) {
+      awaitReleased(Pool.NEW_CONNECTIONS);
+    }
     assertThat(honest.call(12, new MetadataRequestData(), MetadataResponseData.class).brokers())
         .hasSize(1);
   }

@@ -125,7 +125,7 @@ class KafkaAdminTest {
     expected.put(topic("__coordinators", Map.of()), "INVALID_TOPIC_EXCEPTION.*Reserved");
     expected.put(topic("a", Map.of("no.such", "1")), "INVALID_CONFIG.*no.such");
     expected.put(
-        topic("lag", Map.of("max.compaction.lag.ms", "5000")),
+        topic("lag", Map.of("max.compaction.lag.ms", "5000", "min.compaction.lag.ms", "60000")),
         "INVALID_CONFIG.*min.compaction.lag.ms, which is 60000");
     expected.put(topic("b", Map.of("segment.ms", "soon")), "INVALID_CONFIG");
     expected.put(topic("c", Map.of("message.timestamp.type", "LogAppendTime")), "INVALID_CONFIG");

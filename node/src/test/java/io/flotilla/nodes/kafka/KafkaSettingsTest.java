@@ -183,6 +183,13 @@ class KafkaSettingsTest {
   }
 
   @Test
+  void aShortMaximumCompactionLagBringsKafkasDefaultMinimum() throws Exception {
+    create(topic("soon", Map.of("max.compaction.lag.ms", "5000")));
+
+    assertThat(own("soon")).containsEntry("min.compaction.lag.ms", "0");
+  }
+
+  @Test
   void theMinimumCompactionLagCannotBeRaisedAboveTheMaximum() throws Exception {
     create(topic("lags", Map.of("max.compaction.lag.ms", "60000")));
     var raise = List.of(edit(OpType.SET, "min.compaction.lag.ms", "60001"));

@@ -137,10 +137,10 @@ record ConfigChanges(Broker broker, TopicConfigs configs) {
       throw Errors.INVALID_REQUEST.exception("the request names a setting more than once");
     }
     change.edits.forEach(edit -> apply(edit, own, view.defaults(), topic.getReplicationFactor()));
+    TopicConfigs.fitLags(own, view.defaults());
     if (own.build().equals(topic.getOwnSettings())) {
       return CompletableFuture.completedFuture(AlterTopicResponse.getDefaultInstance());
     }
-    TopicConfigs.checkLags(own.build(), view.defaults());
     return call.ask(
         broker.topics()::alterTopic,
         difference(topic, own.build()).setValidateOnly(validateOnly).build());

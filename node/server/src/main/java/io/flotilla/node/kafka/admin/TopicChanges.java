@@ -106,7 +106,7 @@ record TopicChanges(Broker broker, TopicConfigs configs, int partitions) {
           config.value(),
           replicas);
     }
-    TopicConfigs.checkLags(request.getSettings(), view.defaults());
+    TopicConfigs.fitLags(request.getSettingsBuilder(), view.defaults());
     call.reserve(TopicConfigs.DESCRIBED_BYTES);
     return call.ask(broker.topics()::createTopic, request.build())
         .thenApply(created -> result(created.getTopic(), view));

@@ -61,15 +61,22 @@ record TopicConfigs(int batchBytesMax) {
     }
   }
 
-  /** Throws INVALID_CONFIG if the maximum compaction lag cannot be met, as Kafka does. */
-  static void checkLags(TopicSettings own, TopicSettings defaults) {
-    TopicSettings all = defaults.toBuilder().mergeFrom(own).build();
-    if (all.getCompactionLagMaxMs() >= 0
-        && all.getCompactionLagMaxMs() < all.getCompactionLagMinMs()) {
+  /**
+   * A maximum compaction lag below our default minimum brings Kafka's default minimum, 0. Below a
+   * minimum that the topic sets, it causes INVALID_CONFIG, as in Kafka.
+   */
+  static void fitLags(TopicSettings.Builder own, TopicSettings defaults) {
+    TopicSettings all = defaults.toBuilder().mergeFrom(own.build()).build();
+    long max = all.getCompactionLagMaxMs();
+    if (max < 0 || max >= all.getCompactionLagMinMs()) {
+      return;
+    }
+    if (own.hasCompactionLagMinMs()) {
       throw Errors.INVALID_CONFIG.exception(
           "max.compaction.lag.ms is below min.compaction.lag.ms, which is %d: lower that, too"
               .formatted(all.getCompactionLagMinMs()));
     }
+    own.setCompactionLagMinMs(0);
   }
 
   static void clear(TopicSettings.Builder own, TopicSetting setting) {

@@ -17,17 +17,22 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -224,5 +229,21 @@ class KafkaBadInputTest {
     }
     assertThat(honest.call(12, new MetadataRequestData(), MetadataResponseData.class).brokers())
         .hasSize(1);
+  }
+
+  @Test
+  void aBatchIsWrittenEvenIfThePoolHasNoRoomToDecompressIt() throws Exception {
+    Random random = new Random(1);
+    SimpleRecord[] records = new SimpleRecord[15];
+    for (int i = 0; i < records.length; i++) {
+      byte[] noise = new byte[55_000];
+      random.nextBytes(noise);
+      records[i] = new SimpleRecord(1, null, Arrays.copyOf(noise, 1_000_000));
+    }
+    var batch = MemoryRecords.withRecords(Compression.zstd().build(), records);
+
+    try (RawClient client = cluster.raw(1, neighbour)) {
+      assertThat(Records.send(client, "orders", batch).errorCode()).isZero();
+    }
   }
 }

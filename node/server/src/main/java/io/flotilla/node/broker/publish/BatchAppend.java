@@ -220,7 +220,8 @@ final class BatchAppend {
     topic.requireFits(batch.getEncoded().getPayload().size());
     KafkaBatch sent = new KafkaBatch(batch.getEncoded().getPayload());
     KafkaBatch.Checked checked =
-        sender.context.growing(reserve -> sent.check(limits, Time.SYSTEM.unixMs(), reserve));
+        sender.context.growing(
+            sender.node.overdraft(), reserve -> sent.check(limits, Time.SYSTEM.unixMs(), reserve));
     PublishChecks.keys(topic, checked.firstWithoutKey());
     return checked.batch();
   }

@@ -15,6 +15,7 @@ import io.flotilla.proto.v1.PublishResponse;
 import io.flotilla.proto.v1.PublishStreamRequest;
 import io.flotilla.proto.v1.PublishStreamResponse;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 
 /** Publishes events, and opens producers. Thread-safe. */
 public final class PublishApi {
@@ -31,7 +32,14 @@ public final class PublishApi {
     PublishWindows windows = new PublishWindows(settings.calls());
     this.node =
         new PublishContext(
-            router, onDemand, settings.limits(), settings.calls(), windows, meters, traces);
+            router,
+            onDemand,
+            settings.limits(),
+            settings.calls(),
+            windows,
+            meters,
+            traces,
+            new Semaphore(1));
     this.unaryProxies = new PublishProxies(router.channels(), null);
   }
 

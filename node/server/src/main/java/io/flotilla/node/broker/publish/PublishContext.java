@@ -6,8 +6,13 @@ import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.metrics.RequestMeters;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.Traces;
+import java.util.concurrent.Semaphore;
 
-/** The node's components that every publish needs. Immutable. */
+/**
+ * The node's components that every publish needs. Thread-safe.
+ *
+ * @param overdraft lets one Kafka batch at a time be decompressed while the heap's pool is full
+ */
 record PublishContext(
     Router router,
     TopicsOnDemand onDemand,
@@ -15,4 +20,5 @@ record PublishContext(
     GrpcConfig config,
     PublishWindows windows,
     RequestMeters meters,
-    Traces traces) {}
+    Traces traces,
+    Semaphore overdraft) {}

@@ -14,6 +14,7 @@ import io.grpc.stub.MetadataUtils;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -143,19 +144,35 @@ public record RequestContext(
     }
   }
 
-  /** Like {@link #during}, for work that reports the size of each array before it allocates it. */
-  public <T> T growing(Function<LongConsumer, T> work) {
+  /**
+   * Like {@link #during}, for work that reports the size of each array before it allocates it.
+   *
+   * @param overdraft work that finds no room goes on without a charge if it gets a permit. Requests
+   *     that wait for room keep their bytes, so otherwise they could all wait for each other
+   */
+  public <T> T growing(Semaphore overdraft, Function<LongConsumer, T> work) {
     long[] charged = {0};
+    boolean[] overdraws = {false};
     try {
       return work.apply(
           bytes -> {
-            if (bytes > UNCHARGED_TASK_BYTES_MAX) {
-              account.reserve(bytes);
-              charged[0] += bytes;
+            if (bytes > UNCHARGED_TASK_BYTES_MAX && !overdraws[0]) {
+              try {
+                account.reserve(bytes);
+                charged[0] += bytes;
+              } catch (FlotillaException noRoom) {
+                overdraws[0] = overdraft.tryAcquire();
+                if (!overdraws[0]) {
+                  throw noRoom;
+                }
+              }
             }
           });
     } finally {
       account.release(charged[0]);
+      if (overdraws[0]) {
+        overdraft.release();
+      }
     }
   }
 

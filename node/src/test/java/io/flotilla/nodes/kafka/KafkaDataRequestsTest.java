@@ -238,11 +238,14 @@ class KafkaDataRequestsTest {
   }
 
   @Test
-  void aProducerOfAnotherClusterGoesOnWithoutDuplicates() throws IOException {
-    assertThat(error(topic, numbered(1_000, 3, 40, ONE))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
-    for (int sequence : List.of(40, 40, 41)) {
-      assertThat(send(client, topic, numbered(1_000, 3, sequence, ONE)).baseOffset())
-          .isEqualTo(sequence - 40);
+  void producersOfAnotherClusterGoOnWithoutDuplicates() throws IOException {
+    for (long id : List.of(1_000, 0)) {
+      long first = end();
+      assertThat(error(topic, numbered(id, 3, 40, ONE))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+      for (int sequence : List.of(40, 40, 41)) {
+        assertThat(send(client, topic, numbered(id, 3, sequence, ONE)).baseOffset())
+            .isEqualTo(first + sequence - 40);
+      }
     }
   }
 
@@ -257,7 +260,6 @@ class KafkaDataRequestsTest {
     assertThat(error(topic, bomb)).isEqualTo(Errors.MESSAGE_TOO_LARGE);
     assertThat(error(topic, transactional)).isEqualTo(Errors.INVALID_RECORD);
     assertThat(error(topic, MemoryRecords.EMPTY)).isEqualTo(Errors.INVALID_RECORD);
-    assertThat(error(topic, numbered(0, 0, 0, ONE))).isEqualTo(Errors.INVALID_RECORD);
     assertThat(error("a b", batch(ONE))).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
     var twoAcks = produce(topic, batch(ONE)).setAcks((short) 2);
     assertThat(only(client.call(12, twoAcks, ProduceResponseData.class)).errorCode())

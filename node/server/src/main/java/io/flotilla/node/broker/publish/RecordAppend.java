@@ -32,6 +32,9 @@ final class RecordAppend {
 
   private static final long ROOM_PAUSE_MS = 50;
 
+  /** Stands for the id 0. Kafka gives that to its first producer; here it means "no producer". */
+  private static final long FOREIGN_ZERO = Long.MAX_VALUE;
+
   /**
    * Completes when the next batch cannot overtake this one. Forwarded batches have no order, so for
    * them that is when the leader has answered.
@@ -127,7 +130,9 @@ final class RecordAppend {
       ProducerSession producer =
           ProducerSessions.session(
               new ProducerIdentity(
-                  records.producerId(), records.producerEpoch(), context.caller().owner()));
+                  records.producerId() == 0 ? FOREIGN_ZERO : records.producerId(),
+                  records.producerEpoch(),
+                  context.caller().owner()));
       PublishChecks.session(producer);
       FieldChecks.notNegative("the batch's sequence", records.firstSequence());
       lower = request.session().firstBatches.attempt(id, records);

@@ -98,6 +98,19 @@ class KafkaGroupsTest {
     assertThat(offsets(group)).isEmpty();
   }
 
+  @Test
+  void anOperatorRemovesALeaderThatNeverAssigns() throws Exception {
+    try (RawMember stuck = member("stuck");
+        RawMember next = member("stuck")) {
+      stuck.join();
+
+      cluster.nodes.flotilla(0, "group", "remove-member", "stuck", stuck.id);
+
+      assertThat(stuck.heartbeat()).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
+      assertThat(next.join().members()).hasSize(1);
+    }
+  }
+
   private static String http(String path) throws IOException {
     try (InputStream in = URI.create("http://127.0.0.1:" + HTTP + path).toURL().openStream()) {
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);

@@ -245,6 +245,13 @@ final class ClassicGroup implements LiveGroup {
     member.refuse(why);
   }
 
+  void remove(String memberId) {
+    ClassicMember member = members.byId.get(memberId);
+    if (member != null) {
+      remove(member);
+    }
+  }
+
   private void remove(ClassicMember member) {
     drop(member, KafkaHost.unknownMember());
     prepare();

@@ -268,7 +268,17 @@ public final class CoordinatorSet implements AutoCloseable {
 
   /** Runs a consumer group command. Fails with NOT_LEADER on other nodes, or with its own error. */
   public CompletableFuture<ConsumerGroupOutcome> propose(ConsumerGroupCommand command) {
-    return inTurn(command.getOwner(), command, () -> replicate(command));
+    KafkaCoordinator live = kafka.get(Coordinators.of(command.getGroup()));
+    return inTurn(
+        command.getOwner(),
+        command,
+        () ->
+            replicate(command)
+                .thenApply(
+                    outcome -> {
+                      live.applied(command);
+                      return outcome;
+                    }));
   }
 
   /** Serves a Kafka client. Completes on the coordinators' thread. */

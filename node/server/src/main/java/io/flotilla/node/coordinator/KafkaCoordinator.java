@@ -99,6 +99,14 @@ final class KafkaCoordinator {
     }
   }
 
+  /** An operator may remove a classic member that has joined, but is not stored yet. */
+  void applied(ConsumerGroupCommand command) {
+    if (command.hasRemove() && groups.get(command.getGroup()) instanceof ClassicGroup classic) {
+      classic.remove(command.getRemove().getMemberId());
+      settleSoon(command.getGroup());
+    }
+  }
+
   private void settleSoon(String name) {
     if (leads) {
       timers.after(0, name, () -> settle(name));

@@ -69,6 +69,27 @@ class KafkaLeavingNodeTest {
   }
 
   @Test
+  void onTheSinglePortAFetchOfAnOfflinePartitionTakesItsTime() throws Exception {
+    try (KafkaCluster cluster = new KafkaCluster(3, folder)) {
+      cluster.nodes.flotilla(
+          0, "topic", "create", "orders", "--partitions", "1", "--replicas", "1");
+      int leader = Records.leader(cluster, "orders", 1, 2, 3);
+      cluster.nodes.kill(leader);
+
+      try (RawClient single = new RawClient(cluster.singlePort(leader % 3 + 1))) {
+        for (int i = 0; i < 3; i++) {
+          long begin = System.nanoTime();
+          var read = Records.read(single, Records.fetch("orders", 0).setMaxWaitMs(500));
+
+          assertThat(Errors.forCode(read.errorCode())).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+          assertThat(Duration.ofNanos(System.nanoTime() - begin))
+              .isGreaterThan(Duration.ofMillis(490));
+        }
+      }
+    }
+  }
+
+  @Test
   void aLeaderAndCoordinatorIsDrainedAndRemovedUnderLoad() throws Exception {
     try (KafkaCluster cluster = new KafkaCluster(5, folder);
         Admin admin = cluster.admin();

@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -39,6 +40,8 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -213,6 +216,44 @@ class KafkaRecordsTest {
       for (TopicPartition each : partitions) {
         var largest = admin.listOffsets(Map.of(each, OffsetSpec.maxTimestamp()));
         assertThat(largest.partitionResult(each).get().offset()).isEqualTo(299);
+      }
+    }
+  }
+
+  @Test
+  void onTheSinglePortEveryPartitionGetsItsTurn() throws Exception {
+    client.admin().createTopic(NewTopic.of("turns", 3).withReplicationFactor(1));
+    try (KafkaProducer<String, String> producer = cluster.producer()) {
+      for (int partition = 1; partition < 3; partition++) {
+        producer.send(new ProducerRecord<>("turns", partition, null, "x".repeat(500))).get();
+      }
+    }
+    FetchRequestData request = Records.fetch("turns", 0).setMaxBytes(100).setMaxWaitMs(500);
+    var idle = request.topics().get(0).partitions().get(0);
+    request
+        .topics()
+        .get(0)
+        .setPartitions(
+            List.of(idle, idle.duplicate().setPartition(1), idle.duplicate().setPartition(2)));
+
+    for (int node = 1; node <= 3; node++) {
+      try (RawClient single = new RawClient(cluster.singlePort(node))) {
+        Set<Integer> served = new HashSet<>();
+        await()
+            .pollInSameThread()
+            .pollInterval(Duration.ofMillis(1))
+            .until(
+                () -> {
+                  single
+                      .call(12, request, FetchResponseData.class)
+                      .responses()
+                      .get(0)
+                      .partitions()
+                      .stream()
+                      .filter(part -> part.records().sizeInBytes() > 0)
+                      .forEach(part -> served.add(part.partitionIndex()));
+                  return served.size() == 2;
+                });
       }
     }
   }

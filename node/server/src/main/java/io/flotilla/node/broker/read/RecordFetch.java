@@ -20,6 +20,7 @@ import io.flotilla.proto.types.v1.Resource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -50,6 +51,10 @@ final class RecordFetch {
   private final RecordSpace space;
   private final List<RecordPart> parts;
   private final AtomicBoolean woken = new AtomicBoolean();
+
+  /** Whoever is first, this node or the others, may get all the room. So neither always is. */
+  private final boolean localFirst = ThreadLocalRandom.current().nextBoolean();
+
   private @Nullable RecordRelay relay;
   private CallThreads.@Nullable Alarm alarm;
   private boolean waited;
@@ -135,9 +140,7 @@ final class RecordFetch {
     long spentMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
     long leftMs = Math.min(request.waitMs(), WAIT_MS_MAX) - spentMs;
     space.renew(leftMs <= 0);
-    // Clients put the partitions that got nothing first. So the first partition decides whether
-    // this node or the others get the room.
-    if (relay == null || parts.get(0).local != null) {
+    if (relay == null || localFirst) {
       readLocal();
     }
     RecordRelay others = relay;

@@ -18,6 +18,7 @@ import io.flotilla.node.partition.Waiter;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
+import io.flotilla.retry.ErrorClass;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -81,7 +82,11 @@ final class RecordPart {
 
   /** Whether waiting is useless, because the part has failed or the response is full. */
   boolean endsWait() {
-    return stopped || failure != null || (isBehind() && space.bytes() > 0);
+    if (failure != null) {
+      // On the single port, a client has no other leader to go to, and would ask again at once.
+      return !request.forwards() || !ErrorClass.isTransient(failure.reason());
+    }
+    return stopped || (isBehind() && space.bytes() > 0);
   }
 
   /** Whether events were left out. */

@@ -1,6 +1,7 @@
 package io.flotilla.batch;
 
 import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdCompressCtx;
 import com.github.luben.zstd.ZstdException;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -23,6 +24,14 @@ final class PayloadCompression {
   /** Level 1 takes half the time of zstd's default level 3, and payloads are no larger. */
   private static final int ZSTD_LEVEL = 1;
 
+  /**
+   * That level looks back only 512 KiB. Larger payloads get a window of 16 MiB. Otherwise a batch
+   * that was sent at a higher level could grow many times when compaction compresses it again.
+   */
+  private static final int LONG_BYTES_MIN = 1 << 20;
+
+  private static final int LONG_WINDOW_LOG = 24;
+
   private PayloadCompression() {}
 
   static ByteString compress(Compression compression, byte[] plain, int length) {
@@ -38,8 +47,13 @@ final class PayloadCompression {
   private static ByteString zstd(byte[] plain, int length) {
     ZstdCode.require();
     byte[] target = new byte[(int) Zstd.compressBound(length)];
-    long size = Zstd.compressByteArray(target, 0, target.length, plain, 0, length, ZSTD_LEVEL);
-    return ByteString.copyFrom(target, 0, (int) size); // Copy, to drop the unused space.
+    try (ZstdCompressCtx zstd = new ZstdCompressCtx().setLevel(ZSTD_LEVEL)) {
+      if (length > LONG_BYTES_MIN) {
+        zstd.setLong(LONG_WINDOW_LOG);
+      }
+      int size = zstd.compressByteArray(target, 0, target.length, plain, 0, length);
+      return ByteString.copyFrom(target, 0, size); // Copy, to drop the unused space.
+    }
   }
 
   private static ByteString lz4(byte[] plain, int length) {

@@ -214,6 +214,21 @@ class KafkaBatchTest {
   }
 
   @Test
+  void compactionDoesNotEnlargeABatchWithDistantRepetitions() {
+    byte[] noise = new byte[700_000];
+    new Random(1).nextBytes(noise);
+    SimpleRecord[] records = new SimpleRecord[6];
+    Arrays.fill(records, new SimpleRecord(1, null, noise));
+    StoredBatch stored =
+        stored(MemoryRecords.withRecords(Compression.zstd().level(6).build(), records));
+
+    StoredBatch rest =
+        Objects.requireNonNull(BatchCompaction.without(stored, at -> at == 0, LIMITS));
+
+    assertThat(rest.getBatch().getPayload().size()).isLessThan(2 * noise.length);
+  }
+
+  @Test
   void compactionGivesNoNewChecksumToADamagedBatch() {
     StoredBatch.Builder damaged = stored(written("none", 3, 3)).toBuilder();
     damaged.getBatchBuilder().setCrc32C(damaged.getBatch().getCrc32C() + 1);

@@ -164,6 +164,7 @@ final class KafkaPeer implements Peer {
   /** A thousand of Kafka's producers in one process need more than two gigabytes. */
   private String tool(String classPath, String main, String... arguments) {
     List<String> command = new ArrayList<>(List.of(Commands.java(), "-Xmx6g"));
+    command.add("--enable-native-access=ALL-UNNAMED");
     // The same limits on inlining as for "flotilla bench". They save CPU time in short runs.
     command.addAll(
         List.of("-XX:FreqInlineSize=50", "-XX:MaxInlineLevel=5", "-XX:InlineSmallCode=500"));

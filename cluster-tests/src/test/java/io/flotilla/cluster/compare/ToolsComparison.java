@@ -10,13 +10,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
  * Runs Kafka's own ProducerPerformance and ConsumerPerformance against Flotilla, and against Kafka
- * with fsync. The clusters take turns, and the other one is suspended. At the end it kills the
- * leader of a partition in each.
+ * with fsync. The clusters take turns, and the other one is suspended. All writing comes before all
+ * reading. At the end it kills the leader of a partition in each.
  */
 final class ToolsComparison {
   private static final int RECORD_BYTES = 1_000;
@@ -24,6 +25,7 @@ final class ToolsComparison {
   /** About as many as a second of load has. */
   private static final int RECORDS_A_SECOND = 25_000;
 
+  private static final List<String> TOPICS = List.of("defaults", "zstd");
   private static final int WARM_ROUNDS = 2;
   private static final int STEADY_RATE = 1_000;
   private static final Duration BEFORE_KILL = Duration.ofSeconds(8);
@@ -37,6 +39,9 @@ final class ToolsComparison {
   private final KafkaPeer kafka;
   private final int records;
   private final Map<String, Map<Peer, List<Double>>> figures = new LinkedHashMap<>();
+
+  /** False while the nodes warm up. */
+  private boolean counts;
 
   ToolsComparison(FlotillaPeer flotilla, KafkaPeer kafka, int seconds) {
     this.flotilla = flotilla;
@@ -55,15 +60,12 @@ final class ToolsComparison {
       try {
         both.forEach(this::createTopics);
         both.forEach(cluster -> Commands.signal("-STOP", cluster.peer.pids()));
-        for (int round = 1 - WARM_ROUNDS; round <= rounds; round++) {
-          for (Cluster cluster : both) {
-            Commands.signal("-CONT", cluster.peer.pids());
-            measure(cluster, round);
-            if (round == rounds) {
-              killLeader(cluster);
-            }
-            Commands.signal("-STOP", cluster.peer.pids());
-          }
+        inRounds(both, rounds, this::produce);
+        inRounds(both, rounds, (cluster, topic) -> consume(cluster, topic, WARM_ROUNDS + rounds));
+        for (Cluster cluster : both) {
+          Commands.signal("-CONT", cluster.peer.pids());
+          killLeader(cluster);
+          Commands.signal("-STOP", cluster.peer.pids());
         }
       } finally {
         both.forEach(cluster -> Commands.signal("-CONT", cluster.peer.pids()));
@@ -73,7 +75,7 @@ final class ToolsComparison {
   }
 
   private void createTopics(Cluster cluster) {
-    for (String topic : List.of("defaults", "zstd")) {
+    for (String topic : TOPICS) {
       tool(
           cluster,
           "TopicCommand --create --partitions 6 --replication-factor 3 --config flush.messages=1"
@@ -82,20 +84,20 @@ final class ToolsComparison {
     }
   }
 
-  /** Rounds below 1 warm the nodes up, with the same work. */
-  private void measure(Cluster cluster, int round) {
-    produce(cluster, "defaults", "");
-    produce(cluster, "zstd", " --command-property compression.type=zstd");
-    int written = Math.min(round, 1) + WARM_ROUNDS;
-    consume(cluster, "defaults", written);
-    consume(cluster, "zstd", written);
-    if (round < 1) {
-      figures.clear();
+  private void inRounds(List<Cluster> both, int rounds, BiConsumer<Cluster, String> measure) {
+    for (int round = 1 - WARM_ROUNDS; round <= rounds; round++) {
+      counts = round > 0;
+      for (Cluster cluster : both) {
+        Commands.signal("-CONT", cluster.peer.pids());
+        TOPICS.forEach(topic -> measure.accept(cluster, topic));
+        Commands.signal("-STOP", cluster.peer.pids());
+      }
     }
   }
 
   /** The first third of the records warms the client up. */
-  private void produce(Cluster cluster, String topic, String options) {
+  private void produce(Cluster cluster, String topic) {
+    String options = topic.equals("zstd") ? " --command-property compression.type=zstd" : "";
     Processes.Meter meter = Processes.of(cluster.peer.pids()).meter();
     int all = records * 3 / 2;
     Matcher result =
@@ -122,7 +124,7 @@ final class ToolsComparison {
     return last;
   }
 
-  /** Reads what the first rounds have written. Joining the group is not counted. */
+  /** Reads what the rounds have written. Joining the group is not counted. */
   private void consume(Cluster cluster, String topic, int rounds) {
     Processes.Meter meter = Processes.of(cluster.peer.pids()).meter();
     int all = rounds * records * 3 / 2;
@@ -159,6 +161,9 @@ final class ToolsComparison {
 
   private void add(String figure, Cluster cluster, double value) {
     System.out.printf(Locale.ROOT, "%s: %s: %.1f%n", cluster.peer.name(), figure, value);
+    if (!counts) {
+      return;
+    }
     figures
         .computeIfAbsent(figure, any -> new LinkedHashMap<>())
         .computeIfAbsent(cluster.peer, any -> new ArrayList<>())

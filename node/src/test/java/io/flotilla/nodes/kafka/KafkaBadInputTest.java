@@ -6,7 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.common.primitives.Bytes;
 import com.google.common.primitives.Ints;
+import io.flotilla.node.budget.Account;
 import io.flotilla.node.budget.Budget;
+import io.flotilla.node.budget.Holding;
 import io.flotilla.node.budget.Pool;
 import io.flotilla.nodes.kafka.SecuredKafka.User;
 import java.io.ByteArrayOutputStream;
@@ -17,7 +19,6 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -233,17 +234,21 @@ class KafkaBadInputTest {
 
   @Test
   void aBatchIsWrittenEvenIfThePoolHasNoRoomToDecompressIt() throws Exception {
-    Random random = new Random(1);
-    SimpleRecord[] records = new SimpleRecord[15];
-    for (int i = 0; i < records.length; i++) {
-      byte[] noise = new byte[55_000];
-      random.nextBytes(noise);
-      records[i] = new SimpleRecord(1, null, Arrays.copyOf(noise, 1_000_000));
-    }
-    var batch = MemoryRecords.withRecords(Compression.zstd().build(), records);
-
+    byte[] noise = new byte[900_000];
+    new Random(1).nextBytes(noise);
+    var batch = MemoryRecords.withRecords(Compression.lz4().build(), new SimpleRecord(noise));
+    List<Holding> waiting = new ArrayList<>(); // Like the user's other requests of that size.
     try (RawClient client = cluster.raw(1, neighbour)) {
+      do {
+        Account connection = budget.user("neighbour", () -> {});
+        opened.add(connection);
+        waiting.add(0, connection.hold(Pool.HEAP));
+      } while (waiting.get(0).tryAdd(noise.length));
+      waiting.subList(0, 3).forEach(Holding::close); // Room for the request, but no more.
+
       assertThat(Records.send(client, "orders", batch).errorCode()).isZero();
+    } finally {
+      waiting.forEach(Holding::close);
     }
   }
 }

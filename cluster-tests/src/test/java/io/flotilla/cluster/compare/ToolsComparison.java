@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -28,9 +29,11 @@ final class ToolsComparison {
   private static final List<String> TOPICS = List.of("defaults", "zstd");
   private static final int WARM_ROUNDS = 2;
   private static final int STEADY_RATE = 1_000;
+  private static final Duration SETTLE = Duration.ofSeconds(10);
   private static final Duration BEFORE_KILL = Duration.ofSeconds(8);
   private static final Pattern PRODUCED =
       Pattern.compile("([\\d.]+) records/sec .* ([\\d.]+) ms max latency, \\d+ ms 50th");
+  private static final Pattern CONSUMED = Pattern.compile("(, [\\d.]+){8}$");
   private static final Pattern LEADER = Pattern.compile("Leader: (\\d+)");
 
   private record Cluster(Peer peer, String servers) {}
@@ -63,7 +66,7 @@ final class ToolsComparison {
         inRounds(both, rounds, this::produce);
         inRounds(both, rounds, (cluster, topic) -> consume(cluster, topic, WARM_ROUNDS + rounds));
         for (Cluster cluster : both) {
-          Commands.signal("-CONT", cluster.peer.pids());
+          resume(cluster);
           killLeader(cluster);
           Commands.signal("-STOP", cluster.peer.pids());
         }
@@ -84,14 +87,23 @@ final class ToolsComparison {
     }
   }
 
-  private void inRounds(List<Cluster> both, int rounds, BiConsumer<Cluster, String> measure) {
+  private void inRounds(List<Cluster> both, int rounds, BiConsumer<Cluster, String> measure)
+      throws InterruptedException {
     for (int round = 1 - WARM_ROUNDS; round <= rounds; round++) {
       counts = round > 0;
       for (Cluster cluster : both) {
-        Commands.signal("-CONT", cluster.peer.pids());
+        resume(cluster);
         TOPICS.forEach(topic -> measure.accept(cluster, topic));
         Commands.signal("-STOP", cluster.peer.pids());
       }
+    }
+  }
+
+  /** A cluster that was suspended elects leaders, and then balances them. */
+  private void resume(Cluster cluster) throws InterruptedException {
+    Commands.signal("-CONT", cluster.peer.pids());
+    if (counts) {
+      TimeUnit.MILLISECONDS.sleep(SETTLE.toMillis());
     }
   }
 
@@ -100,7 +112,7 @@ final class ToolsComparison {
     String options = topic.equals("zstd") ? " --command-property compression.type=zstd" : "";
     Processes.Meter meter = Processes.of(cluster.peer.pids()).meter();
     int all = records * 3 / 2;
-    Matcher result =
+    MatchResult result =
         produced(
             cluster,
             "--topic %s --throughput -1 --num-records %d --warmup-records %d%s"
@@ -114,14 +126,19 @@ final class ToolsComparison {
   }
 
   /** The last summary that the tool prints. */
-  private Matcher produced(Cluster cluster, String options) {
+  private MatchResult produced(Cluster cluster, String options) {
     String output =
         tool(cluster, "ProducerPerformance --record-size " + RECORD_BYTES + " " + options);
-    Matcher last = PRODUCED.matcher(output.strip().lines().reduce("", (any, later) -> later));
-    if (!last.find()) {
-      throw new IllegalStateException(cluster.peer.name() + ":\n" + output);
-    }
-    return last;
+    return PRODUCED.matcher(lastLine(output, PRODUCED)).results().findFirst().orElseThrow();
+  }
+
+  /** The tools print warnings, too. */
+  private static String lastLine(String output, Pattern with) {
+    return output
+        .lines()
+        .filter(with.asPredicate())
+        .reduce((any, later) -> later)
+        .orElseThrow(() -> new IllegalStateException("no summary in:\n" + output));
   }
 
   /** Reads what the rounds have written. Joining the group is not counted. */
@@ -129,7 +146,7 @@ final class ToolsComparison {
     Processes.Meter meter = Processes.of(cluster.peer.pids()).meter();
     int all = rounds * records * 3 / 2;
     String output = tool(cluster, "ConsumerPerformance --topic " + topic + " --num-records " + all);
-    String[] last = output.strip().lines().reduce("", (any, later) -> later).split(", ", -1);
+    String[] last = lastLine(output, CONSUMED).split(", ", -1);
     if (Long.parseLong(last[4]) < all) {
       throw new IllegalStateException(cluster.peer.name() + ":\n" + output);
     }

@@ -155,8 +155,9 @@ record KafkaCommits(Router router, KafkaCalls calls, OffsetRouting offsets) {
           .setKafka(state.getKafka())
           .setOrder(order);
       if (command.getGeneration() == 0) {
+        // Java's consumer would retry STALE_MEMBER_EPOCH for minutes, and take no new partitions.
         commit.parts.failures.put(
-            id, KafkaRefusal.STALE_MEMBER_EPOCH.because("another member has the partition"));
+            id, KafkaRefusal.UNKNOWN_MEMBER_ID.because("another member has the partition"));
       } else {
         updates.add(new OffsetUpdate(id, command.build(), null));
       }

@@ -90,7 +90,7 @@ class KafkaMetadataTest {
               .map(id -> new MetadataRequestTopic().setName(null).setTopicId(id));
       found = client.call(12, ask().setTopics(byId.toList()), MetadataResponseData.class);
       assertThat(found.topics().stream().map(topic -> topic.name() + " " + topic.errorCode()))
-          .containsExactly("orders 0", "null " + Errors.UNKNOWN_TOPIC_ID.code());
+          .containsExactly("orders 0", " " + Errors.UNKNOWN_TOPIC_ID.code());
     }
   }
 

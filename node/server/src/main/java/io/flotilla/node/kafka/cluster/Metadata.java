@@ -69,7 +69,7 @@ public record Metadata(TopologyApi topology) {
     byId.values().forEach(ids::remove);
     boolean create = request.allowAutoTopicCreation() && byId.isEmpty();
     return describe(call, all ? null : names, create)
-        .thenApply(found -> response(found, byId, ids, call))
+        .thenApply(found -> response(found, byId, ids))
         .thenApply(response -> withOperations(request, response, call));
   }
 
@@ -124,8 +124,7 @@ public record Metadata(TopologyApi topology) {
             .toList());
   }
 
-  private MetadataResponseData response(
-      Topology found, Map<String, Uuid> byId, Set<Uuid> unknown, Call call) {
+  private MetadataResponseData response(Topology found, Map<String, Uuid> byId, Set<Uuid> unknown) {
     MetadataResponseData response =
         new MetadataResponseData()
             .setClusterId(topology.clusterId())
@@ -150,18 +149,16 @@ public record Metadata(TopologyApi topology) {
             .topics()
             .add(new MetadataResponseTopic().setName(topic.name()).setErrorCode(error(why).code()));
       } else {
-        response.topics().add(nameless(id, error(why), call));
+        response.topics().add(nameless(id, error(why)));
       }
     }
-    unknown.forEach(id -> response.topics().add(nameless(id, Errors.UNKNOWN_TOPIC_ID, call)));
+    unknown.forEach(id -> response.topics().add(nameless(id, Errors.UNKNOWN_TOPIC_ID)));
     return response;
   }
 
-  private static MetadataResponseTopic nameless(Uuid id, Errors error, Call call) {
-    return new MetadataResponseTopic()
-        .setName(call.version() >= 12 ? null : "")
-        .setTopicId(id)
-        .setErrorCode(error.code());
+  /** After a null name, Java's consumer fails to update its metadata, and takes no new topics. */
+  private static MetadataResponseTopic nameless(Uuid id, Errors error) {
+    return new MetadataResponseTopic().setName("").setTopicId(id).setErrorCode(error.code());
   }
 
   MetadataResponseTopic topic(Topic topic, Set<Integer> nodes) {

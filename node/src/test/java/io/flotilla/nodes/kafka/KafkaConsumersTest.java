@@ -130,6 +130,10 @@ class KafkaConsumersTest {
       pollUntil(List.of(a), () -> read.size() == PARTITIONS);
       a.commitSync();
       pollUntil(List.of(a, b), () -> a.assignment().size() == 2 && b.assignment().size() == 2);
+      // Each member learns the last generation in a poll of its own.
+      pollUntil(
+          List.of(a, b),
+          () -> a.groupMetadata().generationId() == b.groupMetadata().generationId());
       assertThat(revoked).hasSize(2);
       try (var other =
           consumer(group, protocol.equals("classic") ? "consumer" : "classic", cluster.servers())) {

@@ -186,9 +186,14 @@ final class CommittedOffsetTable {
     return AppendOutcome.newBuilder().setCommittedOffset(written).build();
   }
 
-  /** Sequences start again in a new generation. */
+  /**
+   * A gRPC client's sequences start again in a new generation. Those of Kafka's commits go on: a
+   * fenced commit comes again in the new generation, and must not undo a later one.
+   */
   private static OffsetState.Builder inGeneration(OffsetState now, long generation) {
-    return now.getGeneration() == generation ? now.toBuilder() : now.toBuilder().clearOrder();
+    return now.getGeneration() == generation || now.hasKafka()
+        ? now.toBuilder()
+        : now.toBuilder().clearOrder();
   }
 
   /** The commits of two Kafka coordinators have no order, so one must name what it replaces. */

@@ -166,7 +166,11 @@ class CommittedOffsetsTest {
   }
 
   private OffsetState commitOfKafka(long committer, long sequence, long offset, OffsetState seen) {
-    OffsetCommand.Builder command = commit(1, offset);
+    return commitOfKafka(commit(1, offset), committer, sequence, seen);
+  }
+
+  private OffsetState commitOfKafka(
+      OffsetCommand.Builder command, long committer, long sequence, OffsetState seen) {
     CommitOffset.Builder commit = command.getCommitBuilder().setReplaces(seen.getOrder());
     commit.getKafkaBuilder().setMetadata("of " + committer);
     commit.getOrderBuilder().setCommitterId(committer).setSequence(sequence);
@@ -185,6 +189,18 @@ class CommittedOffsetsTest {
     assertThat(commitOfKafka(76, 3, 1, nothing)).as("lower").isEqualTo(rewound);
     assertThat(commitOfKafka(77, 1, 9, first)).as("confirmed long ago").isEqualTo(rewound);
     assertThat(commitOfKafka(78, 2, 1, nothing).getOffset()).as("the present one").isOne();
+  }
+
+  @Test
+  void aFencedKafkaCommitThatComesAgainInANewGenerationUndoesNoLaterOne() {
+    OffsetState nothing = OffsetState.getDefaultInstance();
+    commitOfKafka(commit(1, 8), 76, 2, nothing);
+    apply(of(2).setClaim(ClaimOffset.newBuilder().setFenceOnly(true)));
+
+    assertThat(commitOfKafka(commit(2, 3), 76, 1, nothing).getOffset()).isEqualTo(8);
+    assertThat(commitOfKafka(commit(3, 3), 76, 1, nothing).getOffset()).as("no claim").isEqualTo(8);
+    assertThat(commitOfKafka(commit(3, 4), 76, 3, nothing).getOffset()).as("later").isEqualTo(4);
+    assertThat(commitInOrder(4, 77, 1, 5)).as("a gRPC member").isEqualTo(5);
   }
 
   @Test

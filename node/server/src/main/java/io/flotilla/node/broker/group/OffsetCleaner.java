@@ -138,11 +138,12 @@ public final class OffsetCleaner implements AutoCloseable {
         continue;
       }
       for (Found found : offsets) {
-        boolean unread = withMembers.contains(name) && !names(state.getTopicsList(), found);
+        int topicId = found.partition().id().topicId();
+        boolean unread = withMembers.contains(name) && !names(state.getTopicsList(), topicId);
         found.partition().committedOffsets().setUnread(name, unread);
         if (found.committed().getGeneration() < state.getBornGeneration()) {
           delete(name, found, YOUNG);
-        } else if (unread && !names(state.getLeftList(), found)) {
+        } else if (hasExpired(state, withMembers.contains(name), topicId)) {
           delete(name, found, retention);
         }
       }
@@ -169,8 +170,14 @@ public final class OffsetCleaner implements AutoCloseable {
                 thread);
   }
 
-  private static boolean names(List<GroupTopic> topics, Found found) {
-    int topicId = found.partition().id().topicId();
+  /** Without members, only Kafka clients make a group list the topics of their commits. */
+  static boolean hasExpired(ConsumerGroupState group, boolean hasMembers, int topicId) {
+    return (hasMembers || group.getListsAllTopics())
+        && !names(group.getTopicsList(), topicId)
+        && !names(group.getLeftList(), topicId);
+  }
+
+  private static boolean names(List<GroupTopic> topics, int topicId) {
     return topics.stream().anyMatch(topic -> topic.getTopicId() == topicId);
   }
 

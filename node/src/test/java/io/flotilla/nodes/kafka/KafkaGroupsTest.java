@@ -266,12 +266,44 @@ class KafkaGroupsTest {
     }
   }
 
+  /** Only the offsets of topics that nobody reads expire, or can be deleted. */
+  @Test
+  void aMemberWhoseSubscriptionDoesNotParseReadsTheTopicsOfEarlierCommits() throws Exception {
+    try (RawMember opaque = member("opaque")) {
+      assertThat(opaque.commit(9, "t", 1)).isEqualTo(Errors.NONE);
+      opaque.join();
+      opaque.sync();
+
+      var deleted = admin.deleteConsumerGroupOffsets("opaque", Set.of(FIRST));
+
+      assertThatThrownBy(deleted.all()::get).hasMessageContaining("GroupSubscribedToTopic");
+      assertThat(opaque.leave()).isEqualTo(Errors.NONE);
+      admin.deleteConsumerGroupOffsets("opaque", Set.of(FIRST)).all().get();
+    }
+  }
+
   @Test
   void aRoundThatDoesNotFitIntoAnEntryIsRefused() throws Exception {
     try (RawMember a = member("large")) {
       a.join();
       assertThat(a.sync(new byte[7 << 20]).errorCode()).isEqualTo(Errors.MESSAGE_TOO_LARGE.code());
       assertThat(a.leave()).isEqualTo(Errors.NONE);
+    }
+  }
+
+  /** Java's consumer would retry STALE_MEMBER_EPOCH, and take no partitions meanwhile. */
+  @Test
+  void aCommitInAnotherMembersPartitionGetsAnErrorThatIsNotRetried() throws Exception {
+    try (RawMember owner = member("owned");
+        RawMember other = member("owned")) {
+      assertThat(owner.consumerHeartbeat("t").assignment().topicPartitions()).hasSize(1);
+      assertThat(other.consumerHeartbeat("t").assignment().topicPartitions()).isEmpty();
+      assertThat(owner.commit(9, "t", 1)).isEqualTo(Errors.NONE);
+
+      assertThat(other.commit(9, "t", 2)).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
+
+      assertThat(other.consumerHeartbeat("t").errorCode()).as("it stays a member").isZero();
+      assertThat(offsets("owned")).isEqualTo(Map.of(FIRST, new OffsetAndMetadata(1)));
     }
   }
 

@@ -5,6 +5,9 @@ import static org.awaitility.Awaitility.await;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
@@ -89,6 +92,17 @@ final class RawMember implements AutoCloseable {
         new HeartbeatRequestData().setGroupId(group).setMemberId(id).setGenerationId(generation);
     return Errors.forCode(
         client.call(4, beat.setGroupInstanceId(instance), HeartbeatResponseData.class).errorCode());
+  }
+
+  /** Joins by the consumer protocol instead, or stays in the group. It releases nothing. */
+  ConsumerGroupHeartbeatResponseData consumerHeartbeat(String topic) throws IOException {
+    id = id.isEmpty() ? Uuid.randomUuid().toString() : id;
+    var beat = new ConsumerGroupHeartbeatRequestData().setGroupId(group).setMemberId(id);
+    beat.setMemberEpoch(Math.max(0, generation)).setRebalanceTimeoutMs(30_000);
+    beat.setSubscribedTopicNames(List.of(topic));
+    var response = client.call(1, beat, ConsumerGroupHeartbeatResponseData.class);
+    generation = response.memberEpoch();
+    return response;
   }
 
   Errors commit(int version, String topic, long offset) throws IOException {

@@ -339,8 +339,15 @@ final class ConsumerGroup {
     return state.getIdleSinceUnixMs() == 0 ? timeMs : state.getIdleSinceUnixMs();
   }
 
-  /** Moves topics without subscribers to {@code left}, and unassigns their partitions. */
+  /**
+   * Moves topics without subscribers to {@code left}, and unassigns their partitions. A KIP-848
+   * member owns them until it releases them: it may still process them when a subscriber joins.
+   */
   private void leaveTopics(long timeMs) {
+    if (members.values().stream().anyMatch(member -> member.row().getKafka().getOpaque())) {
+      // It may read any topic, so no offset may expire.
+      left.forEach((id, one) -> topics.putIfAbsent(id, one.toBuilder().clearLeftUnixMs().build()));
+    }
     left.keySet().removeAll(topics.keySet());
     for (GroupTopic topic : List.copyOf(topics.values())) {
       if (members.values().stream().noneMatch(m -> m.wants(topic.getName()))) {
@@ -348,8 +355,12 @@ final class ConsumerGroup {
         left.put(topic.getTopicId(), topic.toBuilder().clearRacks().setLeftUnixMs(timeMs).build());
       }
     }
+    boolean awaitsRelease = state.hasKafka() && !isClassic();
     for (Member member : members.values()) {
-      member.owned.keySet().removeIf(id -> !exists(id));
+      member
+          .owned
+          .keySet()
+          .removeIf(id -> awaitsRelease ? remembered(id.topicId()) == null : !exists(id));
     }
   }
 

@@ -10,10 +10,7 @@ import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
 import io.flotilla.proto.internal.v1.KafkaConsumerHeartbeat;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
-import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
-import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.state.v1.KafkaGroup;
-import io.flotilla.proto.state.v1.KafkaMember;
 import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.state.v1.OwnedPartition;
 import io.flotilla.proto.state.v1.ReleaseOwned;
@@ -68,6 +65,7 @@ final class ConsumerProtocolGroup implements LiveGroup {
   private final String name;
   private final KafkaHost host;
   private final Runnable wake;
+  private final ConsumerJoins joins;
   private final Map<String, Heard> sessions = new HashMap<>(); // by member id
   private int joining;
 
@@ -75,6 +73,7 @@ final class ConsumerProtocolGroup implements LiveGroup {
     this.name = name;
     this.host = host;
     this.wake = wake;
+    this.joins = new ConsumerJoins(name, host);
   }
 
   private Map<String, MemberState> members() {
@@ -119,12 +118,8 @@ final class ConsumerProtocolGroup implements LiveGroup {
       throw KafkaRefusal.FENCED_MEMBER_EPOCH.because("the member never had epoch " + epoch);
     }
     Heard heard = extend(row, request);
-    JoinMember.Builder wanted = changed(row, request);
-    CompletableFuture<?> updated =
-        wanted.build().equals(unchanged(row).build())
-            ? CompletableFuture.completedFuture(null)
-            : propose(wanted);
-    return updated
+    return joins
+        .update(row, request)
         .thenCompose(done -> release(sender(request), heard, request))
         .thenApply(done -> reply(request));
   }
@@ -148,14 +143,9 @@ final class ConsumerProtocolGroup implements LiveGroup {
   }
 
   private CompletableFuture<KafkaCallResponse> join(KafkaCallRequest request) {
-    MemberState blank =
-        MemberState.newBuilder()
-            .setMemberId(request.getMemberId())
-            .setInstanceId(request.getInstanceId())
-            .setOwner(request.getOwner())
-            .build();
     joining++;
-    return propose(changed(blank, request))
+    return joins
+        .join(request)
         .whenComplete(
             (done, fault) -> {
               joining--;
@@ -172,9 +162,7 @@ final class ConsumerProtocolGroup implements LiveGroup {
     CompletableFuture<?> left;
     if (request.getGeneration() == PAUSE && !row.getInstanceId().isEmpty()) {
       extend(row, request).node = 0;
-      JoinMember.Builder paused = unchanged(row);
-      paused.getKafkaBuilder().setPaused(true);
-      left = propose(paused);
+      left = joins.pause(row);
     } else {
       left = host.remove(name, row, RemovalReason.REMOVAL_REASON_LEFT);
     }
@@ -182,44 +170,6 @@ final class ConsumerProtocolGroup implements LiveGroup {
         KafkaCallResponse.newBuilder().setMemberId(row.getMemberId());
     response.getGroupBuilder().setGeneration(request.getGeneration());
     return left.thenApply(done -> response.build());
-  }
-
-  private static JoinMember.Builder unchanged(MemberState row) {
-    return JoinMember.newBuilder()
-        .setMemberId(row.getMemberId())
-        .setSessionToken("none") // No gRPC client can resume this member.
-        .setInstanceId(row.getInstanceId())
-        .setOwner(row.getOwner())
-        .setSessionTimeoutMs(SESSION_TIMEOUT_MS)
-        .setClientId(row.getClientId())
-        .setHost(row.getHost())
-        .setRack(row.getRack())
-        .setAssignor(row.getAssignor())
-        .addAllTopics(row.getTopicsList())
-        .addAllDeniedTopics(row.getDeniedTopicsList())
-        .setKafka(row.getKafka());
-  }
-
-  private static JoinMember.Builder changed(MemberState row, KafkaCallRequest request) {
-    KafkaConsumerHeartbeat beat = request.getConsumerHeartbeat();
-    JoinMember.Builder join =
-        unchanged(row).setClientId(beat.getClientId()).setHost(beat.getHost());
-    join.clearTopics().addAllTopics(beat.getTopicsList());
-    join.clearDeniedTopics().addAllDeniedTopics(beat.getDeniedTopicsList());
-    join.setRack(beat.hasRack() ? beat.getRack() : row.getRack());
-    join.setAssignor(beat.hasAssignor() ? beat.getAssignor() : row.getAssignor());
-    KafkaMember.Builder kafka = join.getKafkaBuilder();
-    kafka.clearNames().addAllNames(beat.getNamesList()).setRegex(beat.getRegex());
-    if (beat.hasRebalanceTimeoutMs()) {
-      kafka.setRebalanceTimeoutMs(beat.getRebalanceTimeoutMs());
-    }
-    return join;
-  }
-
-  private CompletableFuture<ConsumerGroupOutcome> propose(JoinMember.Builder join) {
-    join.addAllKnownTopics(
-        Subscriptions.named(host.metadata().get(), join.getTopicsList().stream()));
-    return host.propose(name, join.getOwner(), ConsumerGroupCommand.newBuilder().setJoin(join));
   }
 
   /** Releases the revoked partitions that the member no longer lists, or never heard of. */

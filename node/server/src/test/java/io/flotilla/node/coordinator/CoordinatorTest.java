@@ -251,17 +251,27 @@ class CoordinatorTest {
   }
 
   static MetadataImage topics(int partitions, int recoveries) {
+    return topics(1, partitions, recoveries);
+  }
+
+  /** Topics t1, t2 and so on. */
+  static MetadataImage topics(int count, int partitions, int recoveries) {
     List<Long> raftGroups = Collections.nCopies(partitions, 1_000L);
-    TopicInfo topic =
-        new TopicInfo(
-            1, "t1", 1, 0, raftGroups, StoredTopicSettings.getDefaultInstance(), List.of());
+    TreeMap<String, TopicInfo> byName = new TreeMap<>();
+    Map<Integer, TopicInfo> byId = new TreeMap<>();
+    for (int id = 1; id <= count; id++) {
+      var settings = StoredTopicSettings.getDefaultInstance();
+      TopicInfo topic = new TopicInfo(id, "t" + id, 1, 0, raftGroups, settings, List.of());
+      byName.put(topic.name(), topic);
+      byId.put(id, topic);
+    }
     return new MetadataImage(
         1,
         new TreeMap<>(),
-        new TreeMap<>(Map.of("t1", topic)),
-        Map.of(1, topic),
+        byName,
+        byId,
         new TreeMap<>(),
-        2,
+        count + 1,
         1_001,
         Set.of(),
         1,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.node.core.group.GroupImage;
+import io.flotilla.node.core.group.GroupLimits;
 import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.model.FlotillaException;
@@ -44,6 +45,7 @@ class KafkaCoordinatorTest {
   private final Slots joining = new Slots(1 << 20);
   private long nowMs = 1;
   private int recoveries;
+  private int topics = 1;
   private KafkaCoordinator coordinator = elected();
 
   private KafkaCoordinator elected() {
@@ -66,7 +68,7 @@ class KafkaCoordinatorTest {
   }
 
   private MetadataImage metadata() {
-    return CoordinatorTest.topics(2, recoveries);
+    return CoordinatorTest.topics(topics, 2, recoveries);
   }
 
   private CompletableFuture<ConsumerGroupOutcome> replicate(ConsumerGroupCommand command) {
@@ -97,7 +99,11 @@ class KafkaCoordinatorTest {
   }
 
   private KafkaCallResponse beat(KafkaCallRequest.Builder request, Long... owned) {
-    var beat = request.getConsumerHeartbeatBuilder().addNames("t1").addTopics("t1");
+    return beat("t1", request, owned);
+  }
+
+  private KafkaCallResponse beat(String topic, KafkaCallRequest.Builder request, Long... owned) {
+    var beat = request.getConsumerHeartbeatBuilder().addNames(topic).addTopics(topic);
     beat.setRebalanceTimeoutMs(REBALANCE_MS).setListsOwned(true).addAllOwned(List.of(owned));
     return call(request).join();
   }
@@ -133,6 +139,51 @@ class KafkaCoordinatorTest {
 
     assertThat(beat(from("b", 2)).getAssignedList()).containsExactly(P0, P1);
     assertThatThrownBy(() -> beat(from("a", 2))).hasMessageContaining("no such member");
+  }
+
+  @Test
+  void aPartitionWaitsForItsOwnerEvenIfItsTopicHadNoSubscriber() {
+    beat(from("a", 0));
+    assertThat(beat("t2", from("a", 1), P0, P1).getAssignedList()).isEmpty();
+
+    assertThat(beat(from("b", 0)).getAssignedList()).isEmpty();
+
+    beat("t2", from("a", 2), P1);
+    assertThat(beat(from("b", 3)).getAssignedList()).containsExactly(P0);
+  }
+
+  /** The topics of a member whose regular expression matches all. It releases what it must. */
+  private List<String> matchAll(String id, int epoch) {
+    KafkaCallRequest.Builder request = from(id, epoch);
+    var beat = request.getConsumerHeartbeatBuilder().setRegex("t.*").setListsOwned(true);
+    beat.addAllTopics(metadata().topics().keySet());
+    call(request).join();
+    return Objects.requireNonNull(stored().members().get(id)).getTopicsList();
+  }
+
+  private GroupImage stored() {
+    return Objects.requireNonNull(replica.machine().images().get(Groups.GROUP));
+  }
+
+  @Test
+  void membersKeepTheirTopicsWhenARegularExpressionComesToMatchTooMany() {
+    topics = GroupLimits.TOPICS_MAX + 1;
+    assertThatThrownBy(() -> matchAll("a", 0)).as("a new group").hasMessageContaining("501 topics");
+    topics = GroupLimits.TOPICS_MAX - 1;
+    List<String> before = matchAll("a", 0);
+
+    topics += 2;
+
+    List<String> kept = matchAll("a", 1);
+    assertThat(kept).hasSize(GroupLimits.TOPICS_MAX).containsAll(before);
+    beat(from("a", -1));
+    assertThat(matchAll("b", 0)).as("after a restart").isEqualTo(kept);
+    assertThat(matchAll("c", 0)).as("a second member").isEqualTo(kept);
+
+    var denied = from("d", beat("t502", from("d", 0)).getGroup().getGeneration());
+    denied.getConsumerHeartbeatBuilder().addDeniedTopics("t502");
+    topics++;
+    assertThat(beat("t502", denied).getMemberId()).as("the log refuses the change").isEqualTo("d");
   }
 
   @Test
@@ -324,7 +375,7 @@ class KafkaCoordinatorTest {
       }
       run(members, REBALANCE_MS);
 
-      GroupImage stored = Objects.requireNonNull(replica.machine().images().get(Groups.GROUP));
+      GroupImage stored = stored();
       int generation = stored.state().getKafka().getGeneration();
       assertThat(members).allMatch(one -> one.stable && one.generation == generation);
       assertThat(stored.members().keySet())

@@ -10,13 +10,11 @@ import com.google.protobuf.TextFormat;
 import io.flotilla.node.broker.access.Admission;
 import io.flotilla.node.broker.access.Arrival;
 import io.flotilla.node.broker.access.Credentials;
-import io.flotilla.node.broker.request.CallAccount;
+import io.flotilla.node.broker.request.HeldCall;
 import io.flotilla.node.broker.stream.RequestStream;
 import io.flotilla.node.broker.stream.ResponseStream;
 import io.flotilla.node.budget.Account;
-import io.flotilla.node.budget.Holding;
 import io.flotilla.node.budget.Pool;
-import io.flotilla.node.budget.Rooms;
 import io.flotilla.node.model.FlotillaException;
 import java.time.Duration;
 import java.util.List;
@@ -28,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** One call to a broker, as a listener makes it, but without a socket or gRPC. Thread-safe. */
-final class DirectCall implements CallAccount, ResponseStream<Message>, AutoCloseable {
+final class DirectCall extends HeldCall implements ResponseStream<Message>, AutoCloseable {
 
   static final String HOST = "203.0.113.7";
   static final Duration SOON = Duration.ofSeconds(60);
@@ -43,13 +41,16 @@ final class DirectCall implements CallAccount, ResponseStream<Message>, AutoClos
 
   final Admission admission;
 
-  private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
   private final Semaphore requested = new Semaphore(0);
   private volatile Account account;
-  private final Holding heap;
 
   /** Throws if the broker does not admit a call with a request of this type. */
   DirectCall(Broker broker, String token, Message request) {
+    this(broker, token, request, broker.budget().anonymous("test", HOST, () -> {}));
+  }
+
+  private DirectCall(Broker broker, String token, Message request, Account anonymous) {
+    super(anonymous.hold(Pool.HEAP));
     Descriptor type = request.getDescriptorForType();
     MethodDescriptor method =
         type.getFile().getServices().stream()
@@ -57,9 +58,7 @@ final class DirectCall implements CallAccount, ResponseStream<Message>, AutoClos
             .filter(each -> each.getInputType().equals(type))
             .findFirst()
             .orElseThrow();
-    Account anonymous = broker.budget().anonymous("test", HOST, () -> {});
     account = anonymous;
-    heap = account.hold(Pool.HEAP);
     Credentials credentials = new Credentials(HOST, true, token, false, null, null, null);
     try (anonymous) {
       admission =
@@ -103,35 +102,13 @@ final class DirectCall implements CallAccount, ResponseStream<Message>, AutoClos
   }
 
   @Override
+  protected Account account() {
+    return account;
+  }
+
+  @Override
   public void execute(Runnable task) {
     account.execute(task);
-  }
-
-  @Override
-  public void reserve(long bytes) {
-    if (!heap.tryAdd(bytes)) {
-      throw CallAccount.full();
-    }
-  }
-
-  @Override
-  public void add(long bytes) {
-    heap.add(bytes);
-  }
-
-  @Override
-  public Rooms rooms() {
-    return account.rooms();
-  }
-
-  @Override
-  public boolean holdsMost(Pool pool) {
-    return account.holdsMost(pool);
-  }
-
-  @Override
-  public boolean isDisconnected() {
-    return account.isClosed();
   }
 
   @Override
@@ -142,11 +119,7 @@ final class DirectCall implements CallAccount, ResponseStream<Message>, AutoClos
   @Override
   public void keepUntil(CompletableFuture<?> work) {
     kept.add(work);
-  }
-
-  @Override
-  public void whenEnded(Runnable task) {
-    var unused = ended.thenRun(task);
+    super.keepUntil(work);
   }
 
   @Override
@@ -181,10 +154,9 @@ final class DirectCall implements CallAccount, ResponseStream<Message>, AutoClos
 
   @Override
   public void close() {
-    ended.complete(true);
-    var unused =
-        CompletableFuture.allOf(kept.toArray(CompletableFuture<?>[]::new))
-            .whenComplete((done, thrown) -> heap.close());
+    if (ended.complete(null)) {
+      disown();
+    }
     account.close();
   }
 }

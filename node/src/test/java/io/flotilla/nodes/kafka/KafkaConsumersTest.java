@@ -157,20 +157,23 @@ class KafkaConsumersTest {
       int generation = a.groupMetadata().generationId();
 
       cluster.nodes.kill(leader);
-      publish(topic, "b");
-      pollUntil(List.of(a, b), () -> read.size() >= 2 * PARTITIONS);
-      assertThat(cluster.nodes.flotilla(0, "group", "describe", group))
-          .contains("behind (4 events)");
-      TopicPartition rewound = a.assignment().iterator().next();
-      a.commitSync(Map.of(rewound, new OffsetAndMetadata(0)));
-      assertThat(a.committed(Set.of(rewound))).containsValue(new OffsetAndMetadata(0));
-      a.commitSync();
-      b.commitSync();
+      try {
+        publish(topic, "b");
+        pollUntil(List.of(a, b), () -> read.size() >= 2 * PARTITIONS);
+        assertThat(cluster.nodes.flotilla(0, "group", "describe", group))
+            .contains("behind (4 events)");
+        TopicPartition rewound = a.assignment().iterator().next();
+        a.commitSync(Map.of(rewound, new OffsetAndMetadata(0)));
+        assertThat(a.committed(Set.of(rewound))).containsValue(new OffsetAndMetadata(0));
+        a.commitSync();
+        b.commitSync();
 
-      assertThat(read).doesNotHaveDuplicates();
-      assertThat(revoked).hasSize(2);
-      assertThat(a.groupMetadata().generationId()).isEqualTo(generation);
-      cluster.nodes.restart(leader);
+        assertThat(read).doesNotHaveDuplicates();
+        assertThat(revoked).hasSize(2);
+        assertThat(a.groupMetadata().generationId()).isEqualTo(generation);
+      } finally {
+        cluster.nodes.restart(leader); // The next test needs all nodes.
+      }
     }
     assertThat(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get().values())
         .map(one -> one.offset())

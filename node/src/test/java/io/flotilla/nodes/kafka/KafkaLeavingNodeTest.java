@@ -74,9 +74,11 @@ class KafkaLeavingNodeTest {
       cluster.nodes.flotilla(
           0, "topic", "create", "orders", "--partitions", "1", "--replicas", "1");
       int leader = Records.leader(cluster, "orders", 1, 2, 3);
+      int other = leader % 3 + 1;
+      await().until(() -> cluster.nodes.router(other).image().topic("orders") != null);
       cluster.nodes.kill(leader);
 
-      try (RawClient single = new RawClient(cluster.singlePort(leader % 3 + 1))) {
+      try (RawClient single = new RawClient(cluster.singlePort(other))) {
         for (int i = 0; i < 3; i++) {
           long begin = System.nanoTime();
           var read = Records.read(single, Records.fetch("orders", 0).setMaxWaitMs(500));

@@ -97,6 +97,7 @@ class KafkaMetadataTest {
   @Test
   void aNodeWhoseMetadataLagsDoesNotSayThatATopicIsMissing() throws Exception {
     int lagging = cluster.nodes.router(1).metadataLeader() instanceof Route.Here ? 2 : 1;
+    await().until(() -> cluster.nodes.router(lagging).image().topic("orders") != null);
     CountDownLatch held = new CountDownLatch(1);
     CountDownLatch released = new CountDownLatch(1);
     Runnable forget =

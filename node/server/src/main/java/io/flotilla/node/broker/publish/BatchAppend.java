@@ -213,9 +213,8 @@ final class BatchAppend {
 
   private EventBatch records(TopicInfo topic, BatchLimits limits) {
     if (router.image().featureLevel() < MetadataLimits.KAFKA_LEVEL) {
-      throw new FlotillaException(
-          ErrorReason.ERROR_REASON_FEATURE_LEVEL,
-          "Kafka's batches need feature level " + MetadataLimits.KAFKA_LEVEL);
+      throw FlotillaException.notLeader( // The node that forwarded it may know more.
+          "Kafka's batches need feature level " + MetadataLimits.KAFKA_LEVEL, null);
     }
     topic.requireFits(batch.getEncoded().getPayload().size());
     KafkaBatch sent = new KafkaBatch(batch.getEncoded().getPayload());

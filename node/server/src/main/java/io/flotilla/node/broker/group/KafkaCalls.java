@@ -10,6 +10,7 @@ import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
+import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.concurrent.CompletableFuture;
 
 /** Sends the requests of Kafka clients to their coordinators, once. Thread-safe; non-blocking. */
@@ -43,8 +44,26 @@ record KafkaCalls(Router router, GroupCalls groups, CoordinatorSet coordinators)
     KafkaCallRequest request =
         wanted.setOwner(context.caller().owner()).setNodeId(router.nodeId()).build();
     CompletableFuture<KafkaCallResponse> response =
-        leader == router.nodeId() ? coordinators.call(request) : there(leader, request, context);
+        leader == router.nodeId() ? here(request, context) : there(leader, request, context);
     return response.whenCompleteAsync((answer, fault) -> {}, context.account());
+  }
+
+  /**
+   * A join can wait for minutes, so its call must not stay charged after the client has gone. The
+   * coordinator has its own limit for unanswered requests.
+   */
+  private CompletableFuture<KafkaCallResponse> here(
+      KafkaCallRequest request, RequestContext context) {
+    CompletableFuture<KafkaCallResponse> response = coordinators.call(request).copy();
+    context.account().whenEnded(() -> end(response));
+    return response;
+  }
+
+  private static void end(CompletableFuture<KafkaCallResponse> response) {
+    if (!response.isDone()) {
+      response.completeExceptionally(
+          new FlotillaException(ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED, "the call has ended"));
+    }
   }
 
   private CompletableFuture<KafkaCallResponse> there(

@@ -69,6 +69,11 @@ final class RawClient implements AutoCloseable {
     return ByteBuffer.wrap(in.readNBytes(in.readInt()));
   }
 
+  /** The node sees the same as after {@link #close}. */
+  void shutdownOutput() throws IOException {
+    socket.shutdownOutput();
+  }
+
   /** Waits until the node sends something or closes the connection. */
   boolean isClosedByNode() throws IOException {
     try {

@@ -10,6 +10,7 @@ import io.flotilla.node.model.Time;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Executor;
@@ -32,7 +33,8 @@ public final class Budget implements AutoCloseable {
   private static final Metric HELD =
       Metric.gauge(
           "flotilla_budget_used_ratio",
-          "Part of a pool that callers hold. The kinds are heap, streams, buffers and connections.",
+          "Part of a pool that callers hold. The kinds are heap, streams, forwards, buffers and"
+              + " connections.",
           "kind");
   private static final Metric REJECTED =
       Metric.counter(
@@ -105,7 +107,7 @@ public final class Budget implements AutoCloseable {
     this.ledger = new Ledger(root, limits.bytes, limits.connections, this::evicted);
     this.scheduler = new Scheduler(root, self, limits.threads, limits.processors, time);
     this.own = new Account(self, ledger, scheduler);
-    for (Pool pool : List.of(Pool.HEAP, Pool.STREAMS, Pool.BUFFERS, Pool.CONNECTIONS)) {
+    for (Pool pool : EnumSet.complementOf(EnumSet.of(Pool.NEW_CONNECTIONS))) {
       meters.gauge(HELD, () -> (double) held(pool) / (double) limit(pool), word(pool));
       meters.counter(REJECTED, () -> ledger.rejections(pool), word(pool));
     }

@@ -1,6 +1,7 @@
 package io.flotilla.node.budget;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import org.jspecify.annotations.Nullable;
 
 /** What one call or connection holds of one pool. Close it when that is free. Thread-safe. */
 public final class Holding implements AutoCloseable {
@@ -17,6 +18,9 @@ public final class Holding implements AutoCloseable {
   @GuardedBy("ledger")
   private boolean closed;
 
+  @GuardedBy("ledger")
+  private @Nullable Holding part;
+
   Holding(Ledger ledger, Share leaf, Pool pool) {
     this.ledger = ledger;
     this.leaf = leaf;
@@ -26,6 +30,23 @@ public final class Holding implements AutoCloseable {
   /** Charges an amount before it is allocated. If this returns false, reject the request. */
   public boolean tryAdd(long more) {
     return tryAdd(more, true);
+  }
+
+  /**
+   * Like {@link #tryAdd}, and also charges a pool that is a part of this one, until this holding is
+   * closed. There it takes no room from its own caller. It may succeed only once.
+   */
+  public boolean tryAddWithin(Pool within, long more) {
+    synchronized (ledger) {
+      Holding inner = new Holding(ledger, leaf, within);
+      boolean added = inner.addOrClose(more) && tryAdd(more);
+      if (added) {
+        part = inner;
+      } else {
+        inner.close();
+      }
+      return added;
+    }
   }
 
   /**
@@ -81,6 +102,9 @@ public final class Holding implements AutoCloseable {
     synchronized (ledger) {
       add(-amount);
       closed = true;
+      if (part != null) {
+        part.close();
+      }
     }
   }
 }

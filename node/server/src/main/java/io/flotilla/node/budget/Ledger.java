@@ -53,6 +53,7 @@ final class Ledger {
       case HEAP -> bytesMax;
       case BUFFERS -> Math.min(bytesMax, bufferBytesMax.getAsLong());
       case STREAMS -> bytesMax / 4 * 3;
+      case FORWARDS -> (bytesMax - held(root, Pool.STREAMS)) / 2;
       case CONNECTIONS -> connectionsMax;
       case NEW_CONNECTIONS -> Long.MAX_VALUE; // Each port has its own limit.
     };
@@ -88,7 +89,7 @@ final class Ledger {
    * @param own whether that holder may belong to the same caller
    */
   synchronized boolean tryAdd(Share leaf, Pool pool, long amount, boolean own) {
-    boolean large = amount > SMALL_BYTES_MAX;
+    boolean large = amount > SMALL_BYTES_MAX && pool != Pool.FORWARDS;
     long limit = limit(pool) - (large ? (limit(pool) - held(root, Pool.STREAMS)) / 4 : 0);
     boolean fits = !leaf.closed && leaf.caller.orphanedBytes <= (large ? bytesMax / 4 : bytesMax);
     while (fits) {

@@ -6,6 +6,12 @@ public enum Pool {
   HEAP,
   /** The part of {@link #HEAP} that open streams hold even while they are idle. */
   STREAMS,
+
+  /**
+   * The part of {@link #HEAP} that holds requests which wait for room on other nodes. It has a
+   * lower limit. Otherwise full nodes would wait for each other for ever.
+   */
+  FORWARDS,
   /** Bytes in the transport: received and not yet parsed, or written and not yet sent. */
   BUFFERS,
   /** Connections on which a call was admitted. */

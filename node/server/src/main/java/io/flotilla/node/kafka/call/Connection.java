@@ -96,6 +96,11 @@ public final class Connection implements Receiver {
   }
 
   @Override
+  public boolean waitsForOtherNodes(short apiKey) {
+    return listener.isSingle() && apiKey == ApiKeys.PRODUCE.id;
+  }
+
+  @Override
   public void receive(ByteBuffer frame, Holding heap) {
     Exchange exchange;
     try {

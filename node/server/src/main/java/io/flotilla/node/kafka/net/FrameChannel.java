@@ -128,7 +128,11 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
       connection().close("a request has %d bytes; at most %d are allowed".formatted(length, max));
     } else if (in.readableBytes() - Integer.BYTES >= length) {
       Holding heap = account().hold(Pool.HEAP);
-      if (heap.tryAdd((long) length + CALL_BYTES)) {
+      long bytes = (long) length + CALL_BYTES;
+      boolean forwards =
+          length >= Short.BYTES
+              && connection().waitsForOtherNodes(in.getShort(in.readerIndex() + Integer.BYTES));
+      if (forwards ? heap.tryAddWithin(Pool.FORWARDS, bytes) : heap.tryAdd(bytes)) {
         byte[] frame = new byte[length];
         in.skipBytes(Integer.BYTES).readBytes(frame);
         connection().receive(ByteBuffer.wrap(frame), heap);

@@ -42,6 +42,11 @@ public final class ParsingReceiver implements Receiver {
   public void opened(boolean encrypted, @Nullable AuthenticatedUser certified) {}
 
   @Override
+  public boolean waitsForOtherNodes(short apiKey) {
+    return apiKey == ApiKeys.PRODUCE.id;
+  }
+
+  @Override
   public void pump() {}
 
   @Override

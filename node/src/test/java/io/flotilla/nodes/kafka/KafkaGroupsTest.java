@@ -291,6 +291,19 @@ class KafkaGroupsTest {
     }
   }
 
+  @Test
+  void aMemberReadsATopicUntilItHasReleasedIt() throws Exception {
+    try (RawMember member = member("unreleased")) {
+      assertThat(member.consumerHeartbeat("t").assignment().topicPartitions()).hasSize(1);
+      assertThat(member.commit(9, "t", 1)).isEqualTo(Errors.NONE);
+      assertThat(member.consumerHeartbeat("other").errorCode()).isZero();
+
+      var deleted = admin.deleteConsumerGroupOffsets("unreleased", Set.of(FIRST, SECOND));
+
+      assertThatThrownBy(deleted.all()::get).hasMessageContaining("GroupSubscribedToTopic");
+    }
+  }
+
   /** Java's consumer would retry STALE_MEMBER_EPOCH, and take no partitions meanwhile. */
   @Test
   void aCommitInAnotherMembersPartitionGetsAnErrorThatIsNotRetried() throws Exception {

@@ -231,7 +231,8 @@ final class ConsumerGroup {
   void forget(ForgetTopics command) {
     long before = command.getIfLeftBeforeUnixMs();
     for (int topicId : command.getTopicIdsList()) {
-      GroupTopic read = topics.get(topicId);
+      boolean owned = members.values().stream().anyMatch(member -> member.ownsPartOf(topicId));
+      GroupTopic read = owned ? remembered(topicId) : topics.get(topicId);
       if (read != null && before == 0) {
         throw new FlotillaException(
             ErrorReason.ERROR_REASON_GROUP_NOT_EMPTY,

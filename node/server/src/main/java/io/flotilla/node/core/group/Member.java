@@ -152,4 +152,9 @@ final class Member {
     state = row;
     return changed;
   }
+
+  /** A KIP-848 member may own partitions of a topic that nobody subscribes to any more. */
+  boolean ownsPartOf(int topicId) {
+    return owned.keySet().stream().anyMatch(id -> id.topicId() == topicId);
+  }
 }

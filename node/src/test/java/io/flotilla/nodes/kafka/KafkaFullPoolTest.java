@@ -3,6 +3,8 @@ package io.flotilla.nodes.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.node.budget.Holding;
+import io.flotilla.node.budget.Pool;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,11 +14,14 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -55,7 +60,7 @@ class KafkaFullPoolTest {
   /** A request for the partition that a node leads. */
   private static ProduceRequestData produceOn(KafkaCluster cluster, int node) {
     ProduceRequestData request = Records.produce("t", LARGE);
-    var partition = request.topicData().iterator().next().partitionData().get(0);
+    PartitionProduceData partition = partition(request);
     await()
         .atMost(Duration.ofSeconds(30))
         .until(
@@ -66,6 +71,10 @@ class KafkaFullPoolTest {
               }
             });
     return request;
+  }
+
+  private static PartitionProduceData partition(ProduceRequestData request) {
+    return request.topicData().iterator().next().partitionData().get(0);
   }
 
   private static boolean isWritten(ProduceResponseData response) {
@@ -89,6 +98,30 @@ class KafkaFullPoolTest {
       for (RawClient client : opened) {
         assertThat(client.receive(ProduceResponseData.class)).matches(KafkaFullPoolTest::isWritten);
       }
+    }
+  }
+
+  @Test
+  void aBatchStopsWaitingForAFullLeaderAndIsNotOvertaken() throws Exception {
+    try (KafkaCluster cluster = start(3)) {
+      ProduceRequestData large = produceOn(cluster, 2);
+      ProduceRequestData small = large.duplicate();
+      partition(small).setRecords(Records.batch(List.of("small")));
+      List<Holding> waiting = new ArrayList<>(); // Like requests that wait for node 1.
+      do {
+        waiting.add(0, cluster.nodes.budget(2).unlimited("anybody", () -> {}).hold(Pool.HEAP));
+      } while (waiting.get(0).tryAdd(500_000));
+      RawClient client = connect(cluster.singlePort(1));
+
+      client.send(12, large);
+      client.send(12, small);
+
+      short error = Records.only(client.receive(ProduceResponseData.class)).errorCode();
+      assertThat(Errors.forCode(error).exception()).isInstanceOf(RetriableException.class);
+      assertThat(client.isClosedByNode()).isTrue();
+      waiting.forEach(Holding::close);
+      var again = connect(cluster.singlePort(1)).call(12, large, ProduceResponseData.class);
+      assertThat(Records.only(again).baseOffset()).as("after that of produceOn").isEqualTo(1);
     }
   }
 

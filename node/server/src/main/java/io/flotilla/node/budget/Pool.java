@@ -9,7 +9,7 @@ public enum Pool {
 
   /**
    * The part of {@link #HEAP} that holds requests which wait for room on other nodes. It has a
-   * lower limit. Otherwise full nodes would wait for each other for ever.
+   * lower limit. Otherwise full nodes would wait for each other.
    */
   FORWARDS,
   /** Bytes in the transport: received and not yet parsed, or written and not yet sent. */

@@ -32,12 +32,15 @@ final class RecordAppend {
 
   private static final long ROOM_PAUSE_MS = 50;
 
+  /** The leader's room may be held by requests that wait for this node. So this wait must end. */
+  private static final long FORWARDED_PAUSES_MAX = 100;
+
   /** Stands for the id 0. Kafka gives that to its first producer; here it means "no producer". */
   private static final long FOREIGN_ZERO = Long.MAX_VALUE;
 
   /**
    * Completes when the next batch cannot overtake this one. Forwarded batches have no order, so for
-   * them that is when the leader has answered.
+   * them that is when the leader has answered. False if the batch has given up waiting for room.
    */
   final CompletableFuture<Boolean> sent = new CompletableFuture<>();
 
@@ -52,6 +55,7 @@ final class RecordAppend {
   private TraceSpan span = TraceSpan.NONE;
   private volatile @Nullable PartitionId target;
   private volatile boolean forwarded;
+  private int forwardedPauses;
   private volatile FirstBatches.Lower lower = FirstBatches.Lower.NO;
 
   RecordAppend(BatchAppend.Sender sender, PublishProxies proxies, Request request, Part part) {
@@ -164,6 +168,10 @@ final class RecordAppend {
         thrown -> {
           FlotillaException why = StatusMapper.rejection(thrown);
           if (why.reason() != ErrorReason.ERROR_REASON_THROTTLED || sent.isDone()) {
+            return CompletableFuture.failedFuture(why);
+          }
+          if (forwarded && ++forwardedPauses > FORWARDED_PAUSES_MAX) {
+            sent.complete(false);
             return CompletableFuture.failedFuture(why);
           }
           return new CompletableFuture<TopicInfo>()

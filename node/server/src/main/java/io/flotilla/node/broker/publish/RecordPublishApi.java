@@ -64,7 +64,8 @@ public final class RecordPublishApi {
   }
 
   /**
-   * Appends each part, or fails it alone. A part for which there is no room waits. The result
+   * Appends each part, or fails it alone. A part for which there is no room waits. If another node
+   * has no room for 5 s, the part fails with THROTTLED, and no later request may begin. The result
    * completes on any thread.
    *
    * @param sent run when no later request can overtake this one. It must not block
@@ -82,7 +83,14 @@ public final class RecordPublishApi {
                   .map(part -> new RecordAppend(sender, proxies, request, part))
                   .toList();
           start(appends.iterator(), topics, context.account());
-          var unused = PeerCalls.all(appends.stream().map(one -> one.sent).toList()).thenRun(sent);
+          var unused =
+              PeerCalls.all(appends.stream().map(one -> one.sent).toList())
+                  .thenAccept(
+                      all -> {
+                        if (!all.contains(false)) {
+                          sent.run();
+                        }
+                      });
           return PeerCalls.all(appends.stream().map(one -> one.outcome).toList())
               .thenApply(outcomes -> new Published(outcomes, quota.delayMs()));
         });

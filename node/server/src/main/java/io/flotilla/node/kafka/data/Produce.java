@@ -24,6 +24,7 @@ import io.flotilla.node.kafka.call.Api;
 import io.flotilla.node.kafka.call.Call;
 import io.flotilla.node.kafka.call.KafkaErrors;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Retry;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.retry.ErrorCatalogue;
@@ -84,7 +85,23 @@ public record Produce(RecordPublishApi publisher) {
             call.version() >= ZSTD_SINCE);
     return call.admit(PublishRequest.getDescriptor())
         .thenCompose(admission -> publisher.publish(admission, all, call::allowNext))
-        .thenApplyAsync(published -> response(request, published), call);
+        .thenApplyAsync(
+            published -> {
+              endIfThrottled(published, call);
+              return response(request, published);
+            },
+            call);
+  }
+
+  /** The client sends the failed batch again. The connection's later ones must not overtake it. */
+  private static void endIfThrottled(Published published, Call call) {
+    for (Outcome outcome : published.outcomes()) {
+      FlotillaException why = outcome.failure();
+      if (why != null && why.reason() == ErrorReason.ERROR_REASON_THROTTLED) {
+        call.connection().endAfterResponses(why);
+        return;
+      }
+    }
   }
 
   private static @Nullable ProduceResponseData response(

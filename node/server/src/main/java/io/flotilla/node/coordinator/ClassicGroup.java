@@ -303,6 +303,9 @@ final class ClassicGroup implements LiveGroup {
     if (members.byId.isEmpty()) {
       phase = Phase.STABLE;
     } else if (!joined.isEmpty()
+        // The next coordinator would fence a static member's new id, if its old one were stored.
+        && (joined.stream().noneMatch(ClassicMember::isStatic)
+            || writes.hasOnly(members.byId.keySet()))
         && (late || (joined.size() == members.byId.size() && now >= gatherEndMs))) {
       phase = Phase.COMPLETING;
       phaseMs = now;

@@ -58,6 +58,11 @@ final class ClassicWrites {
     }
   }
 
+  /** Whether no other members are stored, or about to be. */
+  boolean hasOnly(Set<String> memberIds) {
+    return !inFlight && memberIds.containsAll(host.members(group).keySet());
+  }
+
   private RemovalReason reason(MemberState row) {
     return leaving.containsKey(row.getMemberId())
         ? RemovalReason.REMOVAL_REASON_LEFT

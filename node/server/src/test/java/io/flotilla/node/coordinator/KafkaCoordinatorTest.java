@@ -6,24 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.core.group.GroupLimits;
 import io.flotilla.node.core.group.Groups;
-import io.flotilla.node.core.metadata.MetadataImage;
-import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.KafkaRefusal;
-import io.flotilla.node.model.PartitionId;
-import io.flotilla.node.model.Time;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
 import io.flotilla.proto.internal.v1.KafkaOffsets;
 import io.flotilla.proto.internal.v1.KafkaSync;
-import io.flotilla.proto.state.v1.ConsumerGroupCommand;
-import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
-import io.flotilla.proto.state.v1.CoordinatorCommand;
 import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.state.v1.MemberState;
-import io.flotilla.task.ManualTimers;
-import io.flotilla.task.Slots;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -33,71 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Kafka clients at a coordinator whose log and clock the test fakes. Topic t1 has 2 partitions. */
-class KafkaCoordinatorTest {
-  private static final int SESSION_MS = 3_000;
-  private static final int REBALANCE_MS = 10_000;
-  private static final long P0 = new PartitionId(1, 0).toLong();
-  private static final long P1 = new PartitionId(1, 1).toLong();
-
-  private final Groups replica = new Groups();
-  private final ManualTimers timers = new ManualTimers();
-  private final Slots joining = new Slots(1 << 20);
-  private long nowMs = 1;
-  private int recoveries;
-  private int topics = 1;
-  private KafkaCoordinator coordinator = elected();
-
-  private KafkaCoordinator elected() {
-    Time time =
-        new Time() {
-          @Override
-          public long unixMs() {
-            return nowMs;
-          }
-
-          @Override
-          public long nanos() {
-            return nowMs * 1_000_000;
-          }
-        };
-    var host = new KafkaHost(0, replica::machine, this::replicate, this::metadata, time, joining);
-    KafkaCoordinator next = new KafkaCoordinator(host, timers::after, Duration.ofDays(7));
-    next.lead();
-    return next;
-  }
-
-  private MetadataImage metadata() {
-    return CoordinatorTest.topics(topics, 2, recoveries);
-  }
-
-  private CompletableFuture<ConsumerGroupOutcome> replicate(ConsumerGroupCommand command) {
-    var stamped = command.toBuilder().setGenerationMin(metadata().generationMin(0));
-    var entry = CoordinatorCommand.newBuilder().setTimeUnixMs(nowMs).addCommands(stamped);
-    ConsumerGroupOutcome outcome = replica.apply(entry.build()).get(0);
-    timers.after(0, () -> coordinator.settle(Groups.GROUP));
-    return outcome.getErrorValue() == 0
-        ? CompletableFuture.completedFuture(outcome)
-        : CompletableFuture.failedFuture(
-            new FlotillaException(outcome.getError(), outcome.getMessage()));
-  }
-
-  private void pass(long ms) {
-    for (long end = nowMs + ms; nowMs < end; ) {
-      nowMs += 100;
-      timers.pass(100);
-    }
-  }
-
-  private CompletableFuture<KafkaCallResponse> call(KafkaCallRequest.Builder request) {
-    return CompletableFuture.completedFuture(request.setGroup(Groups.GROUP).build())
-        .thenCompose(coordinator::call);
-  }
-
-  private static KafkaCallRequest.Builder from(String id, int generation) {
-    return KafkaCallRequest.newBuilder().setMemberId(id).setGeneration(generation);
-  }
-
+/** Kafka clients of both group protocols at their coordinator. */
+class KafkaCoordinatorTest extends KafkaCoordinatorFixture {
   private KafkaCallResponse beat(KafkaCallRequest.Builder request, Long... owned) {
     return beat("t1", request, owned);
   }
@@ -270,6 +197,22 @@ class KafkaCoordinatorTest {
     run(List.of(new Classic("")), 1_000);
 
     assertThatThrownBy(() -> askForId(0, "other")).hasMessageContaining("no protocol");
+  }
+
+  /** The next coordinator would fence the new id, which is fatal for the client. */
+  @Test
+  void aStaticMemberGetsItsNewIdOnlyWhenTheOldOneIsRemoved() {
+    run(List.of(new Classic("i")), 1_000);
+    majority = false;
+
+    var restarted = call(joining(from("", -1).setInstanceId("i"), "another"));
+    pass(1_000);
+
+    assertThat(restarted).isNotDone();
+    majority = true;
+    pass(1_000);
+    assertThat(restarted).isCompleted();
+    assertThat(stored().members()).isEmpty();
   }
 
   @Test

@@ -32,18 +32,25 @@ public final class Holding implements AutoCloseable {
     return tryAdd(more, true);
   }
 
-  /**
-   * Like {@link #tryAdd}, and also charges a pool that is a part of this one, until this holding is
-   * closed. There it takes no room from its own caller. It may succeed only once.
-   */
-  public boolean tryAddWithin(Pool within, long more) {
+  /** Names a pool that is a part of this one, for {@link #tryAddWithPart}. Call it once at most. */
+  public void limitBy(Pool within) {
     synchronized (ledger) {
-      Holding inner = new Holding(ledger, leaf, within);
-      boolean added = inner.addOrClose(more) && tryAdd(more);
-      if (added) {
-        part = inner;
-      } else {
-        inner.close();
+      part = new Holding(ledger, leaf, within);
+    }
+  }
+
+  /**
+   * Like {@link #tryAdd}, and also charges the pool of {@link #limitBy}, if any, until this holding
+   * is closed. There it takes no room from its own caller.
+   */
+  public boolean tryAddWithPart(long more) {
+    synchronized (ledger) {
+      if (part != null && !part.tryAdd(more, false)) {
+        return false;
+      }
+      boolean added = tryAdd(more);
+      if (part != null && !added) {
+        part.add(-more);
       }
       return added;
     }

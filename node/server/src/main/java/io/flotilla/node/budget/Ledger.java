@@ -89,8 +89,9 @@ final class Ledger {
    * @param own whether that holder may belong to the same caller
    */
   synchronized boolean tryAdd(Share leaf, Pool pool, long amount, boolean own) {
-    boolean large = amount > SMALL_BYTES_MAX && pool != Pool.FORWARDS;
-    long limit = limit(pool) - (large ? (limit(pool) - held(root, Pool.STREAMS)) / 4 : 0);
+    boolean large = amount > SMALL_BYTES_MAX;
+    long idle = pool == Pool.FORWARDS ? 0 : held(root, Pool.STREAMS);
+    long limit = limit(pool) - (large ? (limit(pool) - idle) / 4 : 0);
     boolean fits = !leaf.closed && leaf.caller.orphanedBytes <= (large ? bytesMax / 4 : bytesMax);
     while (fits) {
       Share full = full(leaf, pool, amount, limit);

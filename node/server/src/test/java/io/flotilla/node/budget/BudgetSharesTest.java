@@ -109,6 +109,23 @@ class BudgetSharesTest {
   }
 
   @Test
+  void forwardedRequestsLeaveHalfOfTheHeapEvenIfTheyGrow() {
+    Account anna = user("anna");
+    Holding request = anna.hold(Pool.HEAP);
+    request.limitBy(Pool.FORWARDS);
+    assertThat(request.tryAddWithPart(30 * MIB)).isTrue();
+    assertThat(request.tryAddWithPart(MIB)).as("another frame").isFalse();
+
+    while (request.tryAddWithPart(8 << 10)) {
+      assertThat(budget.held(Pool.HEAP)).isLessThanOrEqualTo(40 * MIB);
+    }
+
+    assertThat(budget.held(Pool.FORWARDS)).isEqualTo(40 * MIB);
+    request.close();
+    assertThat(budget.held(Pool.FORWARDS)).isZero();
+  }
+
+  @Test
   void theSmallestPoolFitsTheLargestRequest() {
     var limits = Budget.Limits.of(GrpcConfig.defaults().within(8 * MIB, 9));
     try (Budget small = new Budget(limits, new NodeMeters(), Time.SYSTEM)) {

@@ -33,7 +33,7 @@ final class RecordAppend {
   private static final long ROOM_PAUSE_MS = 50;
 
   /** The leader's room may be held by requests that wait for this node. So this wait must end. */
-  private static final long FORWARDED_PAUSES_MAX = 100;
+  private static final long FORWARDED_WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 
   /** Stands for the id 0. Kafka gives that to its first producer; here it means "no producer". */
   private static final long FOREIGN_ZERO = Long.MAX_VALUE;
@@ -55,7 +55,7 @@ final class RecordAppend {
   private TraceSpan span = TraceSpan.NONE;
   private volatile @Nullable PartitionId target;
   private volatile boolean forwarded;
-  private int forwardedPauses;
+  private final long beganNanos = System.nanoTime();
   private volatile FirstBatches.Lower lower = FirstBatches.Lower.NO;
 
   RecordAppend(BatchAppend.Sender sender, PublishProxies proxies, Request request, Part part) {
@@ -170,7 +170,7 @@ final class RecordAppend {
           if (why.reason() != ErrorReason.ERROR_REASON_THROTTLED || sent.isDone()) {
             return CompletableFuture.failedFuture(why);
           }
-          if (forwarded && ++forwardedPauses > FORWARDED_PAUSES_MAX) {
+          if (forwarded && System.nanoTime() - beganNanos > FORWARDED_WAIT_NANOS_MAX) {
             sent.complete(false);
             return CompletableFuture.failedFuture(why);
           }

@@ -6,6 +6,7 @@ import com.google.protobuf.Message;
 import io.flotilla.kafka.wire.protocol.ByteBufferAccessor;
 import io.flotilla.node.broker.access.Admission;
 import io.flotilla.node.broker.access.Arrival;
+import io.flotilla.node.broker.request.CallAccount;
 import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.broker.request.HeldCall;
 import io.flotilla.node.budget.Account;
@@ -138,6 +139,13 @@ public final class Call extends HeldCall {
   @Override
   public boolean keepsMembership() {
     return keepsMembership;
+  }
+
+  /** Charges the parsed request as its frame was charged, since it is held for as long. */
+  void reserveParsed(long bytes) {
+    if (!heap.tryAddWithPart(bytes)) {
+      throw CallAccount.full();
+    }
   }
 
   /** Reads a structure within a field of the request, with the request's limits. */

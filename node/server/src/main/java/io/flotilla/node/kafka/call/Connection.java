@@ -216,7 +216,7 @@ public final class Connection implements Receiver {
         each.begin();
       }
       boolean done = each.response.isDone();
-      if (each.response.isCompletedExceptionally()) {
+      if (each.response.isCompletedExceptionally() || ending != null) {
         return; // The connection will close.
       }
       allDone &= done;

@@ -95,7 +95,7 @@ final class Exchange {
       return new SaslAuthenticateRequest(message, call.version());
     }
     RequestReader.Parsed parsed =
-        RequestReader.parse(api.key(), call.version(), frame, call::reserve);
+        RequestReader.parse(api.key(), call.version(), frame, call::reserveParsed);
     call.named(parsed.clientId());
     return parsed.request();
   }

@@ -128,11 +128,11 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
       connection().close("a request has %d bytes; at most %d are allowed".formatted(length, max));
     } else if (in.readableBytes() - Integer.BYTES >= length) {
       Holding heap = account().hold(Pool.HEAP);
-      long bytes = (long) length + CALL_BYTES;
-      boolean forwards =
-          length >= Short.BYTES
-              && connection().waitsForOtherNodes(in.getShort(in.readerIndex() + Integer.BYTES));
-      if (forwards ? heap.tryAddWithin(Pool.FORWARDS, bytes) : heap.tryAdd(bytes)) {
+      if (length >= Short.BYTES
+          && connection().waitsForOtherNodes(in.getShort(in.readerIndex() + Integer.BYTES))) {
+        heap.limitBy(Pool.FORWARDS);
+      }
+      if (heap.tryAddWithPart((long) length + CALL_BYTES)) {
         byte[] frame = new byte[length];
         in.skipBytes(Integer.BYTES).readBytes(frame);
         connection().receive(ByteBuffer.wrap(frame), heap);

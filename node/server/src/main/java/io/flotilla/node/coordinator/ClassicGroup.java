@@ -53,6 +53,7 @@ final class ClassicGroup implements LiveGroup {
   private long gatherEndMs = Long.MIN_VALUE;
   private boolean assigned; // The leader has sent this round's assignments.
   private boolean roundDue;
+  private boolean joinsOverdue; // The rebalance waits for no more joins.
 
   /**
    * @param wake has {@link #advance} called soon
@@ -230,6 +231,7 @@ final class ClassicGroup implements LiveGroup {
     if (phase != Phase.PREPARING) {
       phase = Phase.PREPARING;
       phaseMs = host.nowMs();
+      joinsOverdue = false;
       members.assign(List.of()); // If their round was not stored, nobody is charged for them.
       assigned = false;
       roundDue = false;
@@ -277,11 +279,11 @@ final class ClassicGroup implements LiveGroup {
       }
       one.stored = stored.containsKey(one.id());
     }
-    boolean joinsEnd = late && phase == Phase.PREPARING;
+    joinsOverdue = phase == Phase.PREPARING && (late || joinsOverdue);
     gone.forEach(this::remove);
     phaseMs = late ? now : phaseMs;
     if (phase == Phase.PREPARING) {
-      completeJoins(joinsEnd, now);
+      completeJoins(joinsOverdue, now);
     }
     if (!writes.inFlight && roundDue) {
       storeRound();

@@ -292,6 +292,19 @@ class KafkaGroupsTest {
   }
 
   @Test
+  void aMemberReadsItsTopicsBeforeItsRoundIsStored() throws Exception {
+    try (RawMember member = member("unstored")) {
+      assertThat(member.commit(9, "t", 1)).isEqualTo(Errors.NONE);
+      member.join();
+
+      for (var partitions : List.of(Set.of(FIRST), Set.of(FIRST, SECOND))) {
+        var deleted = admin.deleteConsumerGroupOffsets("unstored", partitions);
+        assertThatThrownBy(deleted.all()::get).hasMessageContaining("GroupSubscribedToTopic");
+      }
+    }
+  }
+
+  @Test
   void aMemberReadsATopicUntilItHasReleasedIt() throws Exception {
     try (RawMember member = member("unreleased")) {
       assertThat(member.consumerHeartbeat("t").assignment().topicPartitions()).hasSize(1);

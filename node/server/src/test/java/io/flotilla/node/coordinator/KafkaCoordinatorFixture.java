@@ -1,6 +1,5 @@
 package io.flotilla.node.coordinator;
 
-
 import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.model.FlotillaException;

@@ -214,11 +214,13 @@ record GroupChanges(
         .find(request.getTopic(), request.getTopicId(), 0, context.account())
         .thenCompose(
             topic -> {
-              CompletableFuture<GroupSnapshot> found =
-                  calls.read(request.getGroup(), true, context);
+              CompletableFuture<Void> unread =
+                  calls
+                      .read(request.getGroup(), true, context)
+                      .thenAccept(snapshot -> requireUnread(snapshot, topic));
               return request.getValidateOnly()
-                  ? found.thenAccept(snapshot -> requireUnread(snapshot, topic))
-                  : found.thenCompose(snapshot -> forget(request.getGroup(), topic, context));
+                  ? unread
+                  : unread.thenCompose(checked -> forget(request.getGroup(), topic, context));
             });
   }
 
@@ -260,11 +262,21 @@ record GroupChanges(
   }
 
   private static void requireUnread(GroupSnapshot snapshot, TopicInfo topic) {
-    if (GroupDescriber.state(snapshot).getTopicsList().stream()
-        .anyMatch(read -> read.getTopicId() == topic.topicId())) {
+    ConsumerGroupState state = GroupDescriber.state(snapshot);
+    // The group lists the topics of a classic member only when its rebalance has ended.
+    boolean subscribed =
+        state.hasKafka()
+            && snapshot.getMembersList().stream()
+                .map(bytes -> Messages.parse(MemberState.parser(), bytes, "a member"))
+                .anyMatch(
+                    row ->
+                        row.getKafka().getOpaque() || row.getTopicsList().contains(topic.name()));
+    if (subscribed
+        || state.getTopicsList().stream().anyMatch(read -> read.getTopicId() == topic.topicId())) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_GROUP_NOT_EMPTY,
-          "members of the consumer group read topic \"" + topic.name() + "\"");
+          "members of consumer group \"%s\" read topic \"%s\""
+              .formatted(state.getName(), topic.name()));
     }
   }
 

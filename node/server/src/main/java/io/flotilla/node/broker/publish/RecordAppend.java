@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The append of one Kafka record batch. While there is no room for it, it waits and tries again: a
- * rejection would let later batches overtake it. Its steps run one after the other.
+ * rejection would let later batches overtake it. A forwarded batch gives up after 5 s, and its
+ * connection then ends. Its steps run one after the other.
  */
 final class RecordAppend {
 

@@ -2,6 +2,7 @@ package io.flotilla.testing;
 
 import io.flotilla.certs.SavedLogin;
 import io.flotilla.node.config.AdvertisedConfig;
+import io.flotilla.node.config.BackupConfig;
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.DiskConfig;
 import io.flotilla.node.config.FreePorts;
@@ -73,7 +74,8 @@ final class NodeSettings {
         MetricsConfig.defaults(),
         security,
         TracingConfig.defaults(),
-        KafkaConfig.at(HOST, FreePorts.take()));
+        KafkaConfig.at(HOST, FreePorts.take()),
+        BackupConfig.defaults());
   }
 
   /** Short for one node. Longer for several, to avoid needless elections on a busy machine. */

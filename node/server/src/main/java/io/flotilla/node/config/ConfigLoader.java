@@ -115,7 +115,17 @@ public final class ConfigLoader {
         metrics(s),
         security(s, self, http),
         new TracingConfig(s.text("tracing.otlp-url", "")),
-        kafka(s, self));
+        kafka(s, self),
+        backup(s));
+  }
+
+  private static BackupConfig backup(SettingsReader s) {
+    return new BackupConfig(
+        s.text("backup.url", ""),
+        s.flag("backup.auto-start", true),
+        s.text("backup.s3.endpoint", ""),
+        s.text("backup.s3.region", ""),
+        s.duration("backup.s3.timeout", Duration.ofSeconds(60)));
   }
 
   private static KafkaConfig kafka(SettingsReader s, @Nullable ClusterNode self) {

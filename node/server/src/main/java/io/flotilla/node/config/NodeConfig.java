@@ -54,7 +54,8 @@ public record NodeConfig(
     MetricsConfig metrics,
     SecurityConfig security,
     TracingConfig tracing,
-    KafkaConfig kafka) {
+    KafkaConfig kafka,
+    BackupConfig backup) {
 
   public static final int BATCH_BYTES_MAX_DEFAULT = 1 << 20;
   private static final int ENTRY_OVERHEAD = 64 << 10;
@@ -81,7 +82,8 @@ public record NodeConfig(
         metrics,
         security,
         tracing,
-        kafka);
+        kafka,
+        backup);
   }
 
   /** This node's entry in the node list. */
@@ -140,6 +142,7 @@ public record NodeConfig(
     faults.addAll(metrics.validate());
     faults.addAll(security.validate());
     faults.addAll(tracing.validate());
+    faults.addAll(backup.validate());
     faults.addAll(
         kafka.validate(id, List.of(grpc.port(), raft.port(), http.port(), http.console().port())));
     return faults;

@@ -204,6 +204,7 @@ class MemoryPlanTest {
         MetricsConfig.defaults(),
         SecurityConfig.defaults(),
         TracingConfig.defaults(),
-        KafkaConfig.defaults());
+        KafkaConfig.defaults(),
+        BackupConfig.defaults());
   }
 }

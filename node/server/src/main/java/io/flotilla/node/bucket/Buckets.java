@@ -1,0 +1,57 @@
+package io.flotilla.node.bucket;
+
+import io.flotilla.node.config.BackupConfig;
+import io.flotilla.node.model.FlotillaException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** Opens the buckets of a node. Thread-safe. */
+public final class Buckets implements AutoCloseable {
+
+  private static final Map<String, Bucket> SUBSTITUTES = new ConcurrentHashMap<>();
+
+  private final BackupConfig config;
+
+  public Buckets(BackupConfig config) {
+    this.config = config;
+  }
+
+  /**
+   * The canonical form of a URL: {@code s3://BUCKET[/PREFIX]} or an absolute path. Fails with
+   * INVALID_ARGUMENT if it is neither, nor a {@code file:} URL.
+   */
+  public static String canonical(String url) {
+    try {
+      return BackupConfig.canonicalUrl(url);
+    } catch (IllegalArgumentException e) {
+      throw FlotillaException.invalid("the backup's URL " + e.getMessage());
+    }
+  }
+
+  /**
+   * For tests that inject faults: all nodes in this process get this bucket when they open the URL.
+   *
+   * @param bucket null ends the substitution
+   */
+  public static void substitute(String url, @Nullable Bucket bucket) {
+    SUBSTITUTES.compute(canonical(url), (key, before) -> bucket);
+  }
+
+  /** The bucket at a URL. Does no I/O. */
+  public Bucket open(String url) {
+    String canonical = canonical(url);
+    Bucket substitute = SUBSTITUTES.get(canonical);
+    if (substitute != null) {
+      return substitute;
+    }
+    if (canonical.startsWith(BackupConfig.S3)) {
+      throw FlotillaException.invalid("this node cannot use S3 at " + config.endpoint());
+    }
+    return new FolderBucket(Path.of(canonical));
+  }
+
+  @Override
+  public void close() {}
+}

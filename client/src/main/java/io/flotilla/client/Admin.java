@@ -61,7 +61,16 @@ public interface Admin {
    *
    * @param beforeOffset 0 to the end of the log; {@link #END} deletes all events
    */
-  long trimPartition(String topic, int partition, long beforeOffset);
+  default long trimPartition(String topic, int partition, long beforeOffset) {
+    return trimPartition(topic, partition, beforeOffset, false).logStart();
+  }
+
+  /**
+   * Like {@link #trimPartition(String, int, long)}, and says how long the events can be restored.
+   *
+   * @param skipBackup as in {@link TopicChange}
+   */
+  PartitionTrim trimPartition(String topic, int partition, long beforeOffset, boolean skipBackup);
 
   /**
    * Permanently makes a node's replica the preferred leader of a partition. Leadership is
@@ -87,7 +96,19 @@ public interface Admin {
    *
    * @param topics 5,000 at most
    */
-  List<TopicResult> deleteTopics(List<String> topics);
+  default List<TopicResult> deleteTopics(List<String> topics) {
+    return deleteTopics(topics, false);
+  }
+
+  /**
+   * Like {@link #deleteTopics(List)}.
+   *
+   * @param skipBackup as in {@link TopicChange}
+   */
+  List<TopicResult> deleteTopics(List<String> topics, boolean skipBackup);
+
+  /** Returns the API that backs the cluster up, and restores topics and clusters. */
+  Backups backups();
 
   /**
    * Describes the cluster. With {@code includeReplicas}, every node is queried for the state of its
@@ -146,8 +167,8 @@ public interface Admin {
 
   /**
    * Cancels a drain, or cancels the moves of {@code balance} and pauses automatic balancing for
-   * {@code partitions.balance-after}. Other ids are rejected with INVALID_ARGUMENT; the message
-   * says what to do instead.
+   * {@code partitions.balance-after}. Cancelling a restore deletes its unfinished topics. Other ids
+   * are rejected with INVALID_ARGUMENT; the message says what to do instead.
    */
   void cancelOperation(String id);
 

@@ -15,6 +15,9 @@ import java.util.Set;
  * @param replicationFactor the new replication factor: 1 to 7, and at most the number of nodes; 0 =
  *     unchanged. Replicas are added or removed after the call returns
  * @param validateOnly check everything, change nothing
+ * @param skipBackup while the {@linkplain Backups backup} runs, a change that may remove events
+ *     first waits up to 15 s until they are restorable, or fails with BACKUP_INCOMPLETE. True: do
+ *     not wait
  */
 public record TopicChange(
     String topic,
@@ -22,7 +25,8 @@ public record TopicChange(
     Set<TopicSettings.Name> reset,
     int partitions,
     int replicationFactor,
-    boolean validateOnly) {
+    boolean validateOnly,
+    boolean skipBackup) {
 
   public TopicChange {
     Arguments.notNull("topic", topic);
@@ -31,24 +35,40 @@ public record TopicChange(
     reset = Set.copyOf(reset);
   }
 
+  /** The change of version 0.1. Prefer {@link #of} and its methods. */
+  public TopicChange(
+      String topic,
+      TopicSettings set,
+      Set<TopicSettings.Name> reset,
+      int partitions,
+      int replicationFactor,
+      boolean validateOnly) {
+    this(topic, set, reset, partitions, replicationFactor, validateOnly, false);
+  }
+
   /** A change that only sets the given settings. */
   public static TopicChange of(String topic, TopicSettings set) {
     return new TopicChange(topic, set, Set.of(), 0, 0, false);
   }
 
   public TopicChange withReset(Set<TopicSettings.Name> names) {
-    return new TopicChange(topic, set, names, partitions, replicationFactor, validateOnly);
+    return new TopicChange(
+        topic, set, names, partitions, replicationFactor, validateOnly, skipBackup);
   }
 
   public TopicChange withPartitions(int count) {
-    return new TopicChange(topic, set, reset, count, replicationFactor, validateOnly);
+    return new TopicChange(topic, set, reset, count, replicationFactor, validateOnly, skipBackup);
   }
 
   public TopicChange withReplicationFactor(int count) {
-    return new TopicChange(topic, set, reset, partitions, count, validateOnly);
+    return new TopicChange(topic, set, reset, partitions, count, validateOnly, skipBackup);
   }
 
   public TopicChange withValidateOnly(boolean only) {
-    return new TopicChange(topic, set, reset, partitions, replicationFactor, only);
+    return new TopicChange(topic, set, reset, partitions, replicationFactor, only, skipBackup);
+  }
+
+  public TopicChange withSkipBackup(boolean skip) {
+    return new TopicChange(topic, set, reset, partitions, replicationFactor, validateOnly, skip);
   }
 }

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  *     with these counts to find the older events of a key
  * @param storedBytes the sum of its partitions' sizes; null if sizes were not requested, or if one
  *     is not known
+ * @param restore the id of the {@link Restore} that fills it; empty: it is open
  */
 public record TopicDescription(
     String name,
@@ -30,11 +31,38 @@ public record TopicDescription(
     TopicSettings settings,
     TopicSettings ownSettings,
     List<Integer> earlierPartitionCounts,
-    @Nullable Long storedBytes) {
+    @Nullable Long storedBytes,
+    String restore) {
 
   public TopicDescription {
     partitions = List.copyOf(partitions);
     earlierPartitionCounts = List.copyOf(earlierPartitionCounts);
+  }
+
+  /** The description of version 0.1: a topic that is open. */
+  public TopicDescription(
+      String name,
+      long topicId,
+      int partitionCount,
+      int replicationFactor,
+      Instant created,
+      List<PartitionDescription> partitions,
+      TopicSettings settings,
+      TopicSettings ownSettings,
+      List<Integer> earlierPartitionCounts,
+      @Nullable Long storedBytes) {
+    this(
+        name,
+        topicId,
+        partitionCount,
+        replicationFactor,
+        created,
+        partitions,
+        settings,
+        ownSettings,
+        earlierPartitionCounts,
+        storedBytes,
+        "");
   }
 
   /** Whether every partition has a leader; false in lists, which do not include partitions. */

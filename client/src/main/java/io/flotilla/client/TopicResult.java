@@ -1,5 +1,6 @@
 package io.flotilla.client;
 
+import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,9 +9,21 @@ import org.jspecify.annotations.Nullable;
  * @param topicId the id of the created or deleted topic; 0 when it was rejected or only validated
  * @param topic the created topic; null when it was rejected or deleted
  * @param rejection the error; null on success
+ * @param restorableUntil how long the backup keeps a deleted topic; null if it does not have it
  */
 public record TopicResult(
     String name,
     long topicId,
     @Nullable TopicDescription topic,
-    @Nullable FlotillaClientException rejection) {}
+    @Nullable FlotillaClientException rejection,
+    @Nullable Instant restorableUntil) {
+
+  /** A result without a backup. */
+  public TopicResult(
+      String name,
+      long topicId,
+      @Nullable TopicDescription topic,
+      @Nullable FlotillaClientException rejection) {
+    this(name, topicId, topic, rejection, null);
+  }
+}

@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  *     years
  * @param compress whether the leader compresses batches that arrive uncompressed
  * @param messageBytesMax the largest event before compression, or record batch of a Kafka client
+ * @param backup whether the cluster's backup includes the topic; can only be set at creation
+ * @param retentionPaused while true, neither retention nor compaction removes events. A restore
+ *     sets it. Setting {@code retentionTime} or {@code retentionBytes} resets it
  * @param kafka what Kafka clients have set and expect to read back, by Kafka's names; it has no
  *     effect. In a change, an empty value removes an entry
  */
@@ -33,6 +36,8 @@ public record TopicSettings(
     @Nullable Duration tombstoneRetention,
     @Nullable Boolean compress,
     @Nullable Integer messageBytesMax,
+    @Nullable Boolean backup,
+    @Nullable Boolean retentionPaused,
     Map<String, String> kafka) {
 
   /** No time limit: events are not deleted, or not compacted, because of their age. */
@@ -55,7 +60,9 @@ public record TopicSettings(
     COMPACTION_DIRTY_PERCENT,
     TOMBSTONE_RETENTION,
     COMPRESS,
-    MESSAGE_BYTES_MAX
+    MESSAGE_BYTES_MAX,
+    BACKUP,
+    RETENTION_PAUSED
   }
 
   public TopicSettings {
@@ -79,6 +86,8 @@ public record TopicSettings(
         compactionLagMax,
         compactionDirtyPercent,
         tombstoneRetention,
+        null,
+        null,
         null,
         null,
         Map.of());
@@ -120,6 +129,14 @@ public record TopicSettings(
     return with(Name.MESSAGE_BYTES_MAX, bytes);
   }
 
+  public TopicSettings withBackup(boolean included) {
+    return with(Name.BACKUP, included);
+  }
+
+  public TopicSettings withRetentionPaused(boolean paused) {
+    return with(Name.RETENTION_PAUSED, paused);
+  }
+
   private TopicSettings with(Name changed, Object value) {
     return new TopicSettings(
         changed == Name.RETENTION_TIME ? (Duration) value : retentionTime,
@@ -131,6 +148,8 @@ public record TopicSettings(
         changed == Name.TOMBSTONE_RETENTION ? (Duration) value : tombstoneRetention,
         changed == Name.COMPRESS ? (Boolean) value : compress,
         changed == Name.MESSAGE_BYTES_MAX ? (Integer) value : messageBytesMax,
+        changed == Name.BACKUP ? (Boolean) value : backup,
+        changed == Name.RETENTION_PAUSED ? (Boolean) value : retentionPaused,
         kafka);
   }
 
@@ -151,6 +170,8 @@ public record TopicSettings(
       case TOMBSTONE_RETENTION -> tombstoneRetention;
       case COMPRESS -> compress;
       case MESSAGE_BYTES_MAX -> messageBytesMax;
+      case BACKUP -> backup;
+      case RETENTION_PAUSED -> retentionPaused;
     };
   }
 }

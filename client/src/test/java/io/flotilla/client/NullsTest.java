@@ -44,6 +44,9 @@ class NullsTest {
           TopicSettings.NONE,
           NewTopic.of("t", 1),
           TopicChange.of("t", TopicSettings.NONE),
+          BackupSource.OWN,
+          TopicRestore.of("t"),
+          ClusterRestore.of(BackupSource.OWN),
           ProducerOptions.defaults(),
           SubscribeOptions.builder().topic("t").from(StartPosition.earliest()).build(),
           GroupOptions.builder().group("g").topics("t").from(StartPosition.earliest()).build(),
@@ -76,6 +79,9 @@ class NullsTest {
               ReadPositions.class,
               NewTopic.class,
               TopicChange.class,
+              BackupSource.class,
+              TopicRestore.class,
+              ClusterRestore.class,
               TopicPartition.class,
               ProducerOptions.class,
               SubscribeOptions.class,
@@ -86,6 +92,7 @@ class NullsTest {
       look(null, methods(Event.class, FlotillaClient.class, StartPosition.class), silent);
       look(client, methods(FlotillaClient.class), silent);
       look(client.admin(), methods(Admin.class), silent);
+      look(client.admin().backups(), methods(Backups.class), silent);
       look(client.producer(), methods(Producer.class), silent);
       look(
           client.subscribe(valid(SubscribeOptions.class)),

@@ -1,6 +1,7 @@
 package io.flotilla.client.internal.admin;
 
 import io.flotilla.client.Admin;
+import io.flotilla.client.Backups;
 import io.flotilla.client.ClusterDescription;
 import io.flotilla.client.ClusterOperation;
 import io.flotilla.client.ClusterRecovery;
@@ -13,6 +14,7 @@ import io.flotilla.client.LeaderMove;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.NodeDrain;
 import io.flotilla.client.PartitionOffsetInfo;
+import io.flotilla.client.PartitionTrim;
 import io.flotilla.client.PartitionVerification;
 import io.flotilla.client.ReplicaMove;
 import io.flotilla.client.StartPosition;
@@ -156,22 +158,24 @@ public final class AdminCalls implements Admin {
             .setPartitions(change.partitions())
             .setReplicationFactor(change.replicationFactor())
             .setValidateOnly(change.validateOnly())
+            .setSkipBackup(change.skipBackup())
             .build();
     return Wire.topic(
         admin(stub -> stub.alterTopic(request), UnaryCalls.Repeat.IDEMPOTENT).getTopic());
   }
 
   @Override
-  public long trimPartition(String topic, int partition, long beforeOffset) {
+  public PartitionTrim trimPartition(
+      String topic, int partition, long beforeOffset, boolean skipBackup) {
     Arguments.notNull("topic", topic);
     TrimPartitionRequest request =
         TrimPartitionRequest.newBuilder()
             .setTopic(topic)
             .setPartition(partition)
             .setBeforeOffset(beforeOffset)
+            .setSkipBackup(skipBackup)
             .build();
-    return admin(stub -> stub.trimPartition(request), UnaryCalls.Repeat.IDEMPOTENT)
-        .getLogStartOffset();
+    return TopicWire.trim(admin(stub -> stub.trimPartition(request), UnaryCalls.Repeat.IDEMPOTENT));
   }
 
   @Override
@@ -199,10 +203,10 @@ public final class AdminCalls implements Admin {
   }
 
   @Override
-  public List<TopicResult> deleteTopics(List<String> topics) {
+  public List<TopicResult> deleteTopics(List<String> topics, boolean skipBackup) {
     Arguments.notNull("topics", topics);
     DeleteTopicsRequest.Builder request = DeleteTopicsRequest.newBuilder();
-    topics.forEach(topic -> request.addTopicsBuilder().setTopic(topic));
+    topics.forEach(topic -> request.addTopicsBuilder().setTopic(topic).setSkipBackup(skipBackup));
     DeleteTopicsRequest all = request.build();
     List<TopicResult> results =
         TopicWire.deleted(topics, admin(stub -> stub.deleteTopics(all), UnaryCalls.Repeat.ONCE));
@@ -210,6 +214,11 @@ public final class AdminCalls implements Admin {
         .filter(one -> one.rejection() == null)
         .forEach(one -> topology.forget(one.name()));
     return results;
+  }
+
+  @Override
+  public Backups backups() {
+    return new BackupCalls(unary, timeout);
   }
 
   @Override

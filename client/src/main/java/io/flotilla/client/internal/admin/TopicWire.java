@@ -2,6 +2,7 @@ package io.flotilla.client.internal.admin;
 
 import io.flotilla.client.Cleanup;
 import io.flotilla.client.NewTopic;
+import io.flotilla.client.PartitionTrim;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicResult;
 import io.flotilla.client.TopicSettings;
@@ -11,6 +12,7 @@ import io.flotilla.proto.v1.CreateTopicsResponse;
 import io.flotilla.proto.v1.DeleteTopicsResponse;
 import io.flotilla.proto.v1.TopicCreation;
 import io.flotilla.proto.v1.TopicDeletion;
+import io.flotilla.proto.v1.TrimPartitionResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,9 +70,21 @@ final class TopicWire {
           one.hasFailure()
               ? new TopicResult(
                   names.get(i), 0, null, CallErrors.read(one.getFailure()).toException())
-              : new TopicResult(names.get(i), one.getDeleted().getTopicId(), null, null));
+              : new TopicResult(
+                  names.get(i),
+                  one.getDeleted().getTopicId(),
+                  null,
+                  null,
+                  BackupWire.time(one.getDeleted().getRestorableUntilUnixMs())));
     }
     return results;
+  }
+
+  static PartitionTrim trim(TrimPartitionResponse trimmed) {
+    return new PartitionTrim(
+        trimmed.getLogStartOffset(),
+        BackupWire.time(trimmed.getRestorableAtUnixMs()),
+        BackupWire.time(trimmed.getRestorableUntilUnixMs()));
   }
 
   static TopicSettings settings(io.flotilla.proto.v1.TopicSettings wire) {
@@ -84,6 +98,8 @@ final class TopicWire {
         wire.hasTombstoneRetentionMs() ? Duration.ofMillis(wire.getTombstoneRetentionMs()) : null,
         wire.hasCompress() ? (Boolean) wire.getCompress() : null,
         wire.hasMessageBytesMax() ? (Integer) wire.getMessageBytesMax() : null,
+        wire.hasBackup() ? (Boolean) wire.getBackup() : null,
+        wire.hasRetentionPaused() ? (Boolean) wire.getRetentionPaused() : null,
         wire.getKafkaSettingsMap());
   }
 
@@ -131,6 +147,12 @@ final class TopicWire {
     if (settings.messageBytesMax() != null) {
       wire.setMessageBytesMax(settings.messageBytesMax());
     }
+    if (settings.backup() != null) {
+      wire.setBackup(settings.backup());
+    }
+    if (settings.retentionPaused() != null) {
+      wire.setRetentionPaused(settings.retentionPaused());
+    }
     return wire.putAllKafkaSettings(settings.kafka()).build();
   }
 
@@ -151,6 +173,8 @@ final class TopicWire {
       case TOMBSTONE_RETENTION -> "tombstone_retention_ms";
       case COMPRESS -> "compress";
       case MESSAGE_BYTES_MAX -> "message_bytes_max";
+      case BACKUP -> "backup";
+      case RETENTION_PAUSED -> "retention_paused";
     };
   }
 }

@@ -72,7 +72,8 @@ public final class Wire {
         TopicWire.settings(topic.getSettings()),
         TopicWire.settings(topic.getOwnSettings()),
         topic.getEarlierPartitionCountsList(),
-        topic.hasStoredBytes() ? topic.getStoredBytes() : null);
+        topic.hasStoredBytes() ? topic.getStoredBytes() : null,
+        topic.getRestore());
   }
 
   static PartitionOffsetInfo offset(ListedOffset listed) {

@@ -1,0 +1,118 @@
+package io.flotilla.client;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Copies a cluster to a bucket, and restores from there. All calls need feature level 3 and an
+ * administrator, except that {@link #describe} and {@link #listRestores} need the right to describe
+ * the cluster. Calls with a parameter {@code within} may take long, and block for that time instead
+ * of the request timeout. Calls that use the bucket can fail with BUCKET_UNAVAILABLE. Thread-safe.
+ */
+public interface Backups {
+
+  /**
+   * A backup that has started.
+   *
+   * @param warnings such as that the folder is on a node's own disk
+   */
+  record Started(BackupStatus status, List<String> warnings) {
+    public Started {
+      warnings = List.copyOf(warnings);
+    }
+  }
+
+  /**
+   * The points that another copy of this cluster has written to its folder.
+   *
+   * @param count 0 if there is nothing to accept
+   * @param newest null if there is none
+   * @param topics topics of the newest one that this cluster does not have; at most 100
+   * @param keptUntil how long these points are kept once they are accepted
+   */
+  record ForeignPoints(
+      long count, @Nullable BackupPoint newest, List<String> topics, @Nullable Instant keptUntil) {
+    public ForeignPoints {
+      topics = List.copyOf(topics);
+    }
+  }
+
+  /**
+   * Starts the backup, or changes its settings. Returns before anything is restorable. Safe to
+   * repeat.
+   *
+   * @param url {@code s3://BUCKET/PREFIX}, or the absolute path of a folder that all nodes share;
+   *     empty: the URL of the last backup, or else the nodes' setting {@code backup.url}
+   * @param keep how long a point stays restorable, 1 s to 100 years; null: unchanged, or 7 days
+   * @param interval the time between two points, 100 ms to 1 h; null: unchanged, or 10 s
+   */
+  Started start(String url, @Nullable Duration keep, @Nullable Duration interval);
+
+  /** Stops the backup. Needs no bucket, and deletes no object. Safe to repeat. */
+  BackupStatus stop();
+
+  /** Says up to when a restore is possible, and what is behind. Does not use the bucket. */
+  BackupStatus describe();
+
+  /**
+   * Returns when all that was acknowledged before the call is restorable. Fails with NO_BACKUP, or
+   * with BACKUP_INCOMPLETE if a Raft group is still behind in the end. Safe to repeat.
+   */
+  BackupPoint backUpNow(Duration within);
+
+  /**
+   * Lists the clusters at a URL, with their times and topics.
+   *
+   * @param url empty: that of this cluster's backup
+   * @param prefix only topics whose names begin with it
+   */
+  BackupList list(String url, String prefix);
+
+  /**
+   * Reads and checks all that a restore of the cluster would read. Restarts if the server that runs
+   * it becomes unavailable.
+   *
+   * @param progress gets the state so far, in the caller's thread
+   */
+  BackupVerification verify(
+      BackupSource source, Duration within, Consumer<BackupVerification> progress);
+
+  /**
+   * Lets old objects be deleted again, after another copy of this cluster has written to its
+   * folder. Stop that copy first.
+   *
+   * @param dryRun report only, change nothing
+   */
+  ForeignPoints accept(boolean dryRun);
+
+  /**
+   * Begins to restore a topic with its committed offsets. {@link #listRestores} shows the progress.
+   * Never overwrites a topic. The new topic rejects calls with RESTORING until it is complete; its
+   * retention is then paused. Safe to repeat while the restore runs.
+   */
+  Restore restoreTopic(TopicRestore wanted, Duration within);
+
+  /**
+   * Begins to restore all topics, committed offsets, users and rules of another cluster. This
+   * cluster must have no topics. Safe to repeat while the restore runs.
+   */
+  Restore restoreCluster(ClusterRestore wanted, Duration within);
+
+  /**
+   * Lists the restores in progress, and the last ten that have ended, oldest first. {@link
+   * Admin#cancelOperation} ends one.
+   */
+  List<Restore> listRestores();
+
+  /**
+   * Turns a standby into a normal cluster. It first imports what it can still reach, and works
+   * without the bucket. It cannot stop the old cluster. If the connection is lost during the call,
+   * the exception's kind is OUTCOME_UNKNOWN: check with {@link #listRestores}.
+   *
+   * @param partial also open topics that are incomplete, or have stopped following
+   */
+  Restore promote(boolean partial, Duration within);
+}

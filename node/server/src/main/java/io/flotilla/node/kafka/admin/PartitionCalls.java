@@ -19,7 +19,9 @@ import io.flotilla.node.kafka.call.Api;
 import io.flotilla.node.kafka.call.Call;
 import io.flotilla.node.kafka.call.Items;
 import io.flotilla.node.kafka.call.Items.Outcome;
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.TopicName;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.v1.MoveLeaderRequest;
 import io.flotilla.proto.v1.MoveLeaderResponse;
@@ -30,6 +32,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 
 /** DeleteRecords and ElectLeaders. Any node serves them for any partition. Thread-safe. */
@@ -53,15 +56,31 @@ record PartitionCalls(Broker broker) {
                 .build());
       }
     }
-    return Items.each(
-            call,
-            trims,
-            Items.AT_ONCE,
-            one -> {
-              TopicName.check(one.getTopic());
-              return call.ask(broker.topics()::trimPartition, one);
-            })
+    AtomicBoolean backupFailed = new AtomicBoolean();
+    return Items.each(call, trims, Items.AT_ONCE, one -> trim(one, backupFailed, call))
         .thenApply(PartitionCalls::trimmed);
+  }
+
+  /**
+   * Goes ahead if the backup fails, because Kafka's request has no flag to skip it. The request's
+   * later partitions then do not wait for the backup again.
+   */
+  private CompletableFuture<TrimPartitionResponse> trim(
+      TrimPartitionRequest one, AtomicBoolean backupFailed, Call call) {
+    TopicName.check(one.getTopic());
+    boolean skip = backupFailed.get();
+    return call.ask(broker.topics()::trimPartition, one.toBuilder().setSkipBackup(skip).build())
+        .exceptionallyComposeAsync(
+            thrown -> {
+              if (!skip
+                  && FlotillaException.unwrap(thrown) instanceof FlotillaException why
+                  && why.reason() == ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE) {
+                backupFailed.set(true);
+                return trim(one, backupFailed, call);
+              }
+              return CompletableFuture.failedFuture(thrown);
+            },
+            call);
   }
 
   private static DeleteRecordsResponseData trimmed(

@@ -52,6 +52,9 @@ public final class GroupApis {
       case ERROR_REASON_GROUP_LIMIT -> Errors.GROUP_MAX_SIZE_REACHED;
       case ERROR_REASON_MEMBER_FENCED, ERROR_REASON_MEMBER_NOT_FOUND -> Errors.UNKNOWN_MEMBER_ID;
       case ERROR_REASON_INSTANCE_FENCED -> Errors.UNRELEASED_INSTANCE_ID;
+      // No other coordinator would help. Clients wait, and never take this for "no offset".
+      case ERROR_REASON_RESTORING, ERROR_REASON_BUCKET_UNAVAILABLE, ERROR_REASON_BACKUP_DAMAGED ->
+          Errors.COORDINATOR_LOAD_IN_PROGRESS;
       default ->
           ErrorClass.isTransient(why.reason()) ? Errors.NOT_COORDINATOR : KafkaErrors.of(why);
     };

@@ -7,6 +7,8 @@ export interface Setting {
   text: string;
   /** What is shown if the setting has no value. */
   unset?: string;
+  /** It can only be set when the topic is created. */
+  fixed?: boolean;
 }
 
 export const SETTINGS: Setting[] = [
@@ -19,6 +21,8 @@ export const SETTINGS: Setting[] = [
   { name: 'tombstone.retention', kind: 'time', text: 'Time that a tombstone is kept' },
   { name: 'compress', kind: 'boolean', text: 'The leader compresses batches that arrive uncompressed: true, false' },
   { name: 'message.bytes.max', kind: 'bytes', text: 'Largest event, or record batch of a Kafka client: 100KiB', unset: 'batch.max-bytes' },
+  { name: 'retention.paused', kind: 'boolean', text: 'No events are removed; a restore sets it: true, false' },
+  { name: 'backup', kind: 'boolean', text: 'The cluster’s backup includes the topic; set at creation', fixed: true },
 ];
 
 const TIMES: Record<string, number> = { ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5 };

@@ -58,6 +58,8 @@ export interface TopicRow {
   incomplete: number;
   cleanup: string;
   retentionMs: number;
+  /** The restore that fills it; empty if it is open. */
+  restore: string;
 }
 
 export type Standing = 'NO_MEMBERS' | 'STUCK' | 'UNKNOWN' | 'FALLING_BEHIND' | 'CATCHING_UP' | 'UP_TO_DATE';
@@ -110,9 +112,18 @@ export interface DoctorPage {
   checks: DoctorRow[];
 }
 
+export interface BackupPanel {
+  /** Empty unless the backup runs. */
+  url: string;
+  /** The oldest point; 0 if none is known. */
+  fromMs: number;
+  lines: { result: DoctorRow['result']; text: string }[];
+}
+
 export interface OverviewPage {
   health: Health;
   doctor: { fail: number; warn: number };
+  backup: BackupPanel;
   atMs: number;
   cluster: string;
   topics: number;

@@ -33,7 +33,7 @@ export function DeleteTopic({ topic, id, onClose, onDone }: Props) {
     >
       <p>
         {plural(topic.partitions, 'partition')} with {plural(topic.events, 'event')} will be permanently deleted on all nodes.
-        The groups’ committed offsets for this topic are deleted too.
+        The groups’ committed offsets for this topic are deleted too. Only a backup can bring them back.
       </p>
       <Confirm name={name} typed={typed} />
     </Dialog>

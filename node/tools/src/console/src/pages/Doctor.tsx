@@ -3,7 +3,7 @@ import { usePage } from '../api';
 import { shell, when, zone } from '../format';
 import type { DoctorPage, DoctorRow } from '../types';
 import { Command } from '../ui/Dialog';
-import { Status, type Tone } from '../ui/Status';
+import { Status, TONES } from '../ui/Status';
 import { Table, type Column } from '../ui/Table';
 import { Waiting } from '../ui/Waiting';
 
@@ -12,7 +12,6 @@ export function Doctor() {
   return <Waiting of={state.value}>{(page) => <Whole page={page} />}</Waiting>;
 }
 
-const TONES: Record<DoctorRow['result'], Tone> = { ok: 'ok', unknown: 'calm', warn: 'warn', fail: 'bad' };
 const WORDS: Record<DoctorRow['result'], string> = {
   ok: 'passed',
   unknown: 'not known',

@@ -1,14 +1,14 @@
 // The cluster's health, traffic and problems on one page.
 import { usePage } from '../api';
-import { duration, number, plural, rate, short } from '../format';
+import { duration, number, plural, rate, short, when } from '../format';
 import { href } from '../router';
-import type { GroupRow, Health, NodeRow, OverviewPage, Point, TopicRow } from '../types';
+import type { BackupPanel, GroupRow, Health, NodeRow, OverviewPage, Point, TopicRow } from '../types';
 import { Command } from '../ui/Dialog';
 import { Disk } from '../ui/Disk';
 import { ClusterChanges } from '../ui/ClusterChanges';
 import { Spark } from '../ui/Spark';
 import { NodeState } from '../ui/NodeState';
-import { GroupState } from '../ui/Status';
+import { GroupState, Status, TONES } from '../ui/Status';
 import { Table, type Column } from '../ui/Table';
 import { Waiting } from '../ui/Waiting';
 import { Zone } from '../ui/Zone';
@@ -49,6 +49,7 @@ function Whole({ page }: { page: OverviewPage }) {
     <>
       <Headline health={page.health} doctor={page.doctor} />
       {page.topics === 0 ? <FirstSteps /> : <Numbers page={page} />}
+      <Backup panel={page.backup} />
       <div class="columns">
         <section>
           <h2>
@@ -88,6 +89,25 @@ function Whole({ page }: { page: OverviewPage }) {
         </section>
       </div>
     </>
+  );
+}
+
+function Backup({ panel }: { panel: BackupPanel }) {
+  return (
+    <section class="backup" aria-label="Backup">
+      <h2>Backup</h2>
+      {panel.lines.map(({ result, text }) => (
+        <Status key={text} tone={TONES[result]}>
+          {text}
+        </Status>
+      ))}
+      {panel.url && (
+        <span class="muted">
+          {panel.fromMs > 0 && `Back to ${when(panel.fromMs)}, in `}
+          <code>{panel.url}</code>
+        </span>
+      )}
+    </section>
   );
 }
 

@@ -17,11 +17,12 @@ export function TopicSettings({ page }: { page: TopicPage }) {
   if (here.value?.actions) {
     columns.push({
       head: 'Change',
-      cell: (setting) => (
-        <button type="button" class="quiet" onClick={() => (altering.value = setting)} aria-label={`Change ${setting.name}`}>
-          Change
-        </button>
-      ),
+      cell: (setting) =>
+        !setting.fixed && (
+          <button type="button" class="quiet" onClick={() => (altering.value = setting)} aria-label={`Change ${setting.name}`}>
+            Change
+          </button>
+        ),
     });
   }
   return (

@@ -29,6 +29,7 @@ function kept({ cleanup, retentionMs }: TopicRow): string {
 
 export function TopicState({ topic }: { topic: TopicRow }) {
   if (topic.leaderless > 0) return <Status tone="bad">{number(topic.leaderless)} without leader</Status>;
+  if (topic.restore) return <Status tone="calm">filled by {topic.restore}</Status>;
   if (topic.incomplete > 0) return <Status tone="warn">{number(topic.incomplete)} without all replicas</Status>;
   return <Status tone="ok">healthy</Status>;
 }

@@ -1,8 +1,11 @@
 // A state in colour, symbol and word: never in colour alone.
 import type { ComponentChildren } from 'preact';
-import type { GroupRow, Standing } from '../types';
+import type { DoctorRow, GroupRow, Standing } from '../types';
 
 export type Tone = 'ok' | 'warn' | 'bad' | 'calm';
+
+/** The tone of each result of a check. */
+export const TONES: Record<DoctorRow['result'], Tone> = { ok: 'ok', unknown: 'calm', warn: 'warn', fail: 'bad' };
 
 const SYMBOLS: Record<Tone, string> = { ok: '✓', warn: '!', bad: '✗', calm: '·' };
 

@@ -29,6 +29,8 @@ record HelpExample(String text) {
     SECURED,
     /** It works on a node's data folder. */
     FOLDER,
+    /** It is about backups. The module node runs it, in BackupCommandsTest. */
+    BACKUP,
     /** It starts a cluster of its own, kills a leader, and ends. */
     THROW_AWAY
   }
@@ -74,6 +76,10 @@ record HelpExample(String text) {
     List<String> words = words();
     if (text.matches("flotilla (node (export|reset)|cluster clone) .*")) {
       return Kind.FOLDER;
+    }
+    if (text.matches(
+        "flotilla (backup|topic res(tore|ume-retention)|cluster (restore|promote)).*")) {
+      return Kind.BACKUP;
     }
     return switch (words.get(0)) {
       case "up", "node" ->

@@ -51,6 +51,26 @@ public final class DisplayFormat {
         : String.format(Locale.ROOT, "%.1f s", duration.toMillis() / 1000.0);
   }
 
+  /**
+   * Formats a duration in one unit: {@code 850 ms}, {@code 42 s}, {@code 2 min}, {@code 3 h},
+   * {@code 4 days}.
+   */
+  public static String span(Duration time) {
+    if (time.compareTo(Duration.ofSeconds(1)) < 0) {
+      return time.toMillis() + " ms";
+    }
+    if (time.compareTo(Duration.ofSeconds(100)) < 0) {
+      return Math.round(time.toMillis() / 1000.0) + " s";
+    }
+    if (time.compareTo(Duration.ofMinutes(100)) < 0) {
+      return Math.round(time.toSeconds() / 60.0) + " min";
+    }
+    if (time.compareTo(Duration.ofDays(2)) < 0) {
+      return Math.round(time.toMinutes() / 60.0) + " h";
+    }
+    return count(Math.round(time.toHours() / 24.0)) + " days";
+  }
+
   /** Quotes a word for a suggested command, unless a shell takes it as it is. */
   public static String shellWord(String word) {
     return word.matches("[\\w.,:/=@%+-]+") ? word : "'" + word.replace("'", "'\\''") + "'";

@@ -3,6 +3,7 @@ package io.flotilla.cli;
 import io.flotilla.cli.access.AccessCommands;
 import io.flotilla.cli.access.LoginCommand;
 import io.flotilla.cli.access.LogoutCommand;
+import io.flotilla.cli.backup.BackupCommands;
 import io.flotilla.cli.bench.BenchCommand;
 import io.flotilla.cli.cluster.ClusterCommands;
 import io.flotilla.cli.command.CommandTable;
@@ -94,15 +95,22 @@ final class FlotillaCommand {
             "search",
             "Finds events by key, header, content or time, and reports what it has scanned.",
             () -> new SearchCommand())
-        .with("topic", "Creates, lists, describes and deletes topics.", () -> TopicCommand.table())
+        .with(
+            "topic",
+            "Creates, lists, describes, deletes and restores topics.",
+            () -> TopicCommand.table())
         .with(
             "group",
             "Lists, describes, resets and deletes consumer groups.",
             () -> GroupCommand.table())
         .with("cluster", "Inspects and manages the cluster.", () -> ClusterCommands.cluster())
         .with(
+            "backup",
+            "Backs the cluster up continuously, to S3 or a folder.",
+            () -> BackupCommands.table())
+        .with(
             "operation",
-            "Lists, watches and cancels drains and other moves of replicas.",
+            "Lists, watches and cancels restores, drains and other moves of replicas.",
             () -> ClusterCommands.operation())
         .with(
             "user",

@@ -42,7 +42,7 @@ final class NameCompletion {
         case "${COMP_CWORD}:${COMP_WORDS[1]}:${COMP_WORDS[2]}" in
           2:publish:* | 2:get:* | 2:search:* | 2:verify:* | *:subscribe:*) kind=topic ;;
           3:topic:describe | 3:topic:alter | 3:topic:trim | *:topic:delete) kind=topic ;;
-          3:topic:move-leader) kind=topic ;;
+          3:topic:move-leader | 3:topic:restore | *:topic:resume-retention) kind=topic ;;
           3:explain:partition) kind=topic behind=- ;;
           3:group:describe | 3:group:reset | 3:group:delete | 3:explain:group) kind=group ;;
           *:explain:error) kind=reason ;;
@@ -100,7 +100,8 @@ final class NameCompletion {
       end
       for noun in topic group
           complete -c flotilla -n "__fish_seen_subcommand_from $noun; and \
-      __fish_seen_subcommand_from describe alter trim reset delete move-leader" \
+      __fish_seen_subcommand_from describe alter trim reset delete move-leader restore \
+      resume-retention" \
       -f -a "(__flotilla_names $noun)"
       end
       complete -c flotilla -n '__fish_seen_subcommand_from explain; and \

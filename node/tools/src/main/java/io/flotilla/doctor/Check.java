@@ -80,7 +80,26 @@ public enum Check {
       "GroupLagging",
       true,
       "flotilla group describe GROUP: start members, up to one per partition;"
-          + " restart members that hang");
+          + " restart members that hang"),
+  BACKUP_BEHIND(
+      "BackupBehind",
+      false,
+      "fix the cause that is named, usually the bucket or a node; the backup then catches up"
+          + " by itself. More: docs/operating/backup.md"),
+  BACKUP_DAMAGED(
+      "BackupDamaged",
+      false,
+      "put lost objects back, and check with flotilla backup verify. If a copy of this cluster"
+          + " has written: stop it, then flotilla backup accept"),
+  RESTORES(
+      "Restores",
+      false,
+      "do what the message says; a restore keeps trying. To give up: flotilla operation cancel ID"),
+  RETENTION_PAUSED(
+      "RetentionPaused",
+      false,
+      "these topics grow without a limit. Once their old events may go:"
+          + " flotilla topic resume-retention --all");
 
   private final String label;
   private final boolean alert;

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param groups the consumer groups, with their partitions
  * @param groupsLeft the number of consumer groups that were not queried or could not be described
  * @param groupsProblem why the groups could not be listed; null: no error
+ * @param backup the backup and the restores
  */
 public record Evidence(
     Map<String, @Nullable String> servers,
@@ -27,7 +28,8 @@ public record Evidence(
     @Nullable Duration clockAhead,
     List<GroupDescription> groups,
     int groupsLeft,
-    @Nullable String groupsProblem) {
+    @Nullable String groupsProblem,
+    BackupEvidence backup) {
 
   public Evidence {
     groups = List.copyOf(groups);

@@ -110,7 +110,7 @@ public final class GroupDiagnosis {
       return headline;
     }
     Duration longest = catchUp.stream().max(Comparator.naturalOrder()).orElseThrow();
-    return headline + ", catching up, up to date in about " + GroupText.span(longest);
+    return headline + ", catching up, up to date in about " + DisplayFormat.span(longest);
   }
 
   private static boolean neverCommits(PartitionLag lag) {
@@ -133,7 +133,7 @@ public final class GroupDiagnosis {
         DisplayFormat.count(events, "event")
             + (events == 1 ? " waits" : " wait")
             + " for "
-            + GroupText.span(worst.lag());
+            + DisplayFormat.span(worst.lag());
     return switch (status) {
       case UNKNOWN -> "its leader did not report its offsets: " + worst.now().problem();
       case NO_MEMBERS -> "the group has no members; " + waiting;
@@ -161,7 +161,7 @@ public final class GroupDiagnosis {
   }
 
   private static String silence(PartitionLag lag) {
-    return GroupText.span(
+    return DisplayFormat.span(
         GroupCheck.silence(
             lag.now(),
             Objects.requireNonNull(lag.now().progress()),
@@ -203,7 +203,7 @@ public final class GroupDiagnosis {
               + DisplayFormat.shellWord(group.name());
       case OWNER_LOST ->
           "wait for its session timeout of "
-              + GroupText.span(Objects.requireNonNull(lag.owner()).sessionTimeout())
+              + DisplayFormat.span(Objects.requireNonNull(lag.owner()).sessionTimeout())
               + ": another member takes over; if there is none, start one";
       case NOT_COMMITTING ->
           "look at that member: its processing hangs, or it never commits; restart it, or:"

@@ -54,7 +54,7 @@ public final class GroupText {
             : "; "
                 + DisplayFormat.count(events, "event")
                 + (events == 1 ? " waits, for " : " wait, the oldest for ")
-                + span(worst(known)));
+                + DisplayFormat.span(worst(known)));
   }
 
   private static String lag(List<GroupPartitionDescription> known) {
@@ -65,7 +65,7 @@ public final class GroupText {
     return events == 0
         ? "has caught up"
         : "is "
-            + span(worst(known))
+            + DisplayFormat.span(worst(known))
             + " behind ("
             + DisplayFormat.count(events, "event")
             + ")"
@@ -96,7 +96,7 @@ public final class GroupText {
         known.stream().map(GroupText::progress).filter(each -> each.lagEvents() > 0).toList();
     return waiting.stream().anyMatch(each -> each.catchUp() == null)
         ? ""
-        : ", catching up, up to date in about " + span(longest(waiting));
+        : ", catching up, up to date in about " + DisplayFormat.span(longest(waiting));
   }
 
   private static Duration longest(List<Progress> waiting) {
@@ -120,25 +120,5 @@ public final class GroupText {
 
   private static Progress progress(GroupPartitionDescription partition) {
     return Objects.requireNonNull(partition.progress());
-  }
-
-  /**
-   * Formats a duration in one unit: {@code 850 ms}, {@code 42 s}, {@code 2 min}, {@code 3 h},
-   * {@code 4 days}.
-   */
-  public static String span(Duration time) {
-    if (time.compareTo(Duration.ofSeconds(1)) < 0) {
-      return time.toMillis() + " ms";
-    }
-    if (time.compareTo(Duration.ofSeconds(100)) < 0) {
-      return Math.round(time.toMillis() / 1000.0) + " s";
-    }
-    if (time.compareTo(Duration.ofMinutes(100)) < 0) {
-      return Math.round(time.toSeconds() / 60.0) + " min";
-    }
-    if (time.compareTo(Duration.ofDays(2)) < 0) {
-      return Math.round(time.toMinutes() / 60.0) + " h";
-    }
-    return DisplayFormat.count(Math.round(time.toHours() / 24.0)) + " days";
   }
 }

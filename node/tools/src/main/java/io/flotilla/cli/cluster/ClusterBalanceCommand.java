@@ -2,6 +2,7 @@ package io.flotilla.cli.cluster;
 
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.command.Progress;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;

@@ -1,5 +1,7 @@
 package io.flotilla.cli.cluster;
 
+import io.flotilla.cli.backup.ClusterPromoteCommand;
+import io.flotilla.cli.backup.ClusterRestoreCommand;
 import io.flotilla.cli.command.CommandTable;
 import io.flotilla.cli.doctor.HealthCommand;
 import io.flotilla.cli.local.ClusterCloneCommand;
@@ -37,6 +39,12 @@ public final class ClusterCommands {
             "recover",
             "Recovers from the surviving replicas when a majority is permanently lost.",
             () -> new RecoverCommand())
+        .with(
+            "restore",
+            "Restores all of another cluster's backup into this one, or makes it a standby.",
+            () -> new ClusterRestoreCommand())
+        .with(
+            "promote", "Turns a standby into a normal cluster.", () -> new ClusterPromoteCommand())
         .with(
             "clone",
             "Gives copies of nodes' data folders a new cluster id, without a server.",
@@ -92,7 +100,8 @@ public final class ClusterCommands {
             List.of("flotilla node drain", "flotilla cluster balance"))
         .with(
             "list",
-            "Lists replica moves: their cause, the remaining work, and what is waiting.",
+            "Lists replica moves and restores: their cause, the remaining work, and what is"
+                + " waiting.",
             () -> new OperationListCommand())
         .with(
             "watch",
@@ -100,7 +109,7 @@ public final class ClusterCommands {
             () -> new OperationWatchCommand())
         .with(
             "cancel",
-            "Cancels a drain, or the replica moves that balance the nodes.",
+            "Cancels a drain, a restore, or the replica moves that balance the nodes.",
             () -> new OperationCancelCommand());
   }
 }

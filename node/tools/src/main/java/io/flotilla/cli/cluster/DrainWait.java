@@ -1,5 +1,6 @@
 package io.flotilla.cli.cluster;
 
+import io.flotilla.cli.command.Progress;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;

@@ -6,6 +6,7 @@ import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.Restore;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -17,7 +18,9 @@ import picocli.CommandLine.Parameters;
       "balancer for partitions.balance-after, or until flotilla cluster balance runs. If that",
       "command is running, stop it first. To end an operation such as replace-2, start node 2. To",
       "end one such as replicas-orders, restore the topic's replication factor:",
-      "flotilla topic alter orders --replicas 3"
+      "flotilla topic alter orders --replicas 3",
+      "",
+      "Cancelling a restore deletes its unfinished topics. For a standby these are all its topics."
     })
 @Examples(
     value = {"flotilla operation cancel drain-4", "flotilla operation cancel balance"},
@@ -41,7 +44,9 @@ final class OperationCancelCommand extends ClusterAction<OperationCancelCommand.
     String then =
         id.equals("balance")
             ? "it pauses for partitions.balance-after, or until flotilla cluster balance"
-            : "the node accepts replicas again";
+            : id.startsWith(Restore.ID_PREFIX)
+                ? "its unfinished topics are deleted"
+                : "the node accepts replicas again";
     printer.one(new Output(id), id + " is cancelled: " + then);
     return ExitCode.DONE;
   }

@@ -1,5 +1,6 @@
 package io.flotilla.cli.cluster;
 
+import io.flotilla.cli.backup.Restores;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
@@ -9,8 +10,11 @@ import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.ClusterOperation;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.Restore;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
 /** {@code flotilla operation list}. */
@@ -21,6 +25,7 @@ import picocli.CommandLine.Command;
       "replace-2        Node 2 does not answer. Once it is lost, its replicas are rebuilt.",
       "replicas-orders  The topic orders gets more replicas, or fewer.",
       "balance          Replicas move to balance load, disks or racks, a few at a time.",
+      "restore-7        Topics are restored from a backup, or this cluster is a standby.",
       "",
       "Operations that have ended are not kept. A drain is listed until its node is removed."
     })
@@ -29,27 +34,38 @@ import picocli.CommandLine.Command;
     seeAlso = {"flotilla operation watch", "flotilla cluster balance"})
 final class OperationListCommand extends ClusterAction<List<OperationListCommand.Row>> {
 
-  static final String NONE = "there are no operations: no replica needs to move";
+  static final String NONE =
+      "there are no operations: no replica needs to move, and no restore runs";
 
   /** One operation. */
-  @Doc("An operation: all replica moves that have the same cause.")
+  @Doc("An operation: all replica moves that have the same cause, or a restore.")
   record Row(
-      @Doc("drain-NODE, replace-NODE, replicas-TOPIC or balance.") String id,
+      @Doc("drain-NODE, replace-NODE, replicas-TOPIC, balance or restore-NUMBER.") String id,
       @Doc("A description of its goal.") String goal,
-      @Doc("Raft groups that still have to move.") int raftGroups,
+      @Doc("Raft groups that still have to move; for a restore, its unfinished topics.")
+          int raftGroups,
       @Doc("Bytes of one replica of each of these groups, as of the last minute.")
           long replicaBytes,
-      @Doc("running, waiting or done.") String state,
+      @Doc("running, waiting or done; for a restore also failed or following.") String state,
       @Doc("Why it or one of its groups is waiting; empty if none is.") String obstacle) {
 
-    static Row of(ClusterOperation operation) {
+    static Row of(ClusterOperation operation, Restore.@Nullable State restore) {
+      String moving = operation.isDone() ? "done" : operation.waiting() ? "waiting" : "running";
       return new Row(
           operation.id(),
           operation.goal(),
           operation.raftGroups(),
           operation.replicaBytes(),
-          operation.isDone() ? "done" : operation.waiting() ? "waiting" : "running",
+          restore == Restore.State.FAILED
+              ? "failed"
+              : restore == Restore.State.FOLLOWING ? "following" : moving,
           operation.obstacle());
+    }
+
+    String left() {
+      return state.equals("following")
+          ? Text.NONE
+          : Text.count(raftGroups, id.startsWith(Restore.ID_PREFIX) ? "topic" : "Raft group");
     }
   }
 
@@ -60,7 +76,9 @@ final class OperationListCommand extends ClusterAction<List<OperationListCommand
 
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) {
-    List<Row> rows = client.admin().listOperations().stream().map(Row::of).toList();
+    List<ClusterOperation> operations = client.admin().listOperations();
+    Map<String, Restore.State> restores = Restores.states(client.admin(), operations);
+    List<Row> rows = operations.stream().map(one -> Row.of(one, restores.get(one.id()))).toList();
     printer.list(rows, all -> text(all, printer.wide()));
     return ExitCode.DONE;
   }
@@ -75,13 +93,19 @@ final class OperationListCommand extends ClusterAction<List<OperationListCommand
             new Table<Row>()
                 .text("ID", Row::id)
                 .text("GOAL", Row::goal)
-                .number("RAFT GROUPS LEFT", Row::raftGroups)
+                .number("LEFT", Row::left)
                 .number("SIZE", row -> Text.bytes(row.replicaBytes()))
                 .text("STATE", Row::state)
                 .render(rows, wide));
     rows.stream()
         .filter(row -> !row.obstacle().isEmpty())
-        .forEach(row -> lines.add(Text.printable(row.id() + " waits: " + row.obstacle())));
+        .forEach(
+            row ->
+                lines.add(
+                    Text.printable(
+                        row.id()
+                            + (row.state().equals("failed") ? " has failed: " : " waits: ")
+                            + row.obstacle())));
     return lines;
   }
 }

@@ -1,23 +1,34 @@
 package io.flotilla.cli.cluster;
 
+import io.flotilla.cli.backup.RestoreOutput;
+import io.flotilla.cli.backup.Restores;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.command.Progress;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Text;
+import io.flotilla.client.Admin;
 import io.flotilla.client.ClusterOperation;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.Restore;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla operation watch [ID]}. */
-@Command(footer = {"", "Ctrl-C ends the command, not the operation."})
+@Command(
+    footer = {
+      "",
+      "Ctrl-C ends the command, not the operation. A standby counts as done once it follows.",
+      "If a restore is watched by its id and fails, the exit code is 1."
+    })
 @Examples(
     value = {"flotilla operation watch", "flotilla operation watch drain-4"},
     seeAlso = {"flotilla operation list", "flotilla operation cancel"})
@@ -40,7 +51,15 @@ final class OperationWatchCommand extends ClusterAction<OperationWatchCommand.Ou
 
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) throws InterruptedException {
-    List<ClusterOperation> all = client.admin().listOperations();
+    if (id != null && id.startsWith(Restore.ID_PREFIX)) {
+      RestoreOutput result =
+          RestoreOutput.of(Restores.await(client.admin(), id, printer.terminal()));
+      ExitCode code = result.exitCode();
+      printer.one(
+          new Output(code == ExitCode.DONE ? List.of(id) : List.of()), any -> result.text(utc()));
+      return code;
+    }
+    List<ClusterOperation> all = operations(client.admin());
     Set<String> seen = new LinkedHashSet<>(ids(watched(all)));
     if (id != null && seen.isEmpty()) {
       throw CliException.notFound(
@@ -57,11 +76,11 @@ final class OperationWatchCommand extends ClusterAction<OperationWatchCommand.Ou
             "%s: %s left, %s%s"
                 .formatted(
                     first.id(),
-                    Text.count(first.raftGroups(), "Raft group"),
+                    Text.count(first.raftGroups(), first.isRestore() ? "topic" : "Raft group"),
                     Text.bytes(first.replicaBytes()),
                     left.size() > 1 ? " (and " + (left.size() - 1) + " more)" : ""),
             first.obstacle());
-        left = left(client.admin().listOperations());
+        left = left(operations(client.admin()));
       }
     }
     printer.one(new Output(List.copyOf(seen)), OperationWatchCommand::text);
@@ -74,6 +93,13 @@ final class OperationWatchCommand extends ClusterAction<OperationWatchCommand.Ou
 
   private List<ClusterOperation> left(List<ClusterOperation> all) {
     return watched(all).stream().filter(each -> !each.isDone()).toList();
+  }
+
+  /** Leaves out a standby that follows, because it never ends by itself. */
+  private static List<ClusterOperation> operations(Admin admin) {
+    List<ClusterOperation> all = admin.listOperations();
+    Map<String, Restore.State> restores = Restores.states(admin, all);
+    return all.stream().filter(one -> restores.get(one.id()) != Restore.State.FOLLOWING).toList();
   }
 
   private static List<String> ids(List<ClusterOperation> operations) {

@@ -101,7 +101,12 @@ public abstract class ClusterAction<O> extends Action<O> {
 
   /** How long a call may take. */
   protected final Duration timeout() {
-    return connection.timeout(environment());
+    return connection.timeout(environment(), defaultTimeout());
+  }
+
+  /** The default timeout of a command whose calls may take long; null: the usual one. */
+  protected @Nullable Duration defaultTimeout() {
+    return null;
   }
 
   /** A client builder with this user's credentials. */

@@ -29,4 +29,16 @@ public final class DurationConverter implements ITypeConverter<Duration> {
         };
     return Duration.of(Long.parseLong(matcher.group(1)), unit);
   }
+
+  /** Formats a duration in the form that {@link #convert} accepts. */
+  public static String text(Duration time) {
+    long ms = time.toMillis();
+    long[] units = {86_400_000, 3_600_000, 60_000, 1_000};
+    for (int i = 0; i < units.length; i++) {
+      if (ms > 0 && ms % units[i] == 0) {
+        return ms / units[i] + "dhms".substring(i, i + 1);
+      }
+    }
+    return ms + "ms";
+  }
 }

@@ -47,6 +47,13 @@ public final class PositionConverter implements ITypeConverter<StartPosition> {
     throw bad(text);
   }
 
+  /** Parses a time, with or without {@code time:}. Empty if the text is none. */
+  public static Optional<Instant> instant(String text) {
+    boolean marked = text.startsWith("time:") || text.startsWith("-");
+    return positionOrOffset(marked ? text : "time:" + text)
+        .map(position -> ((StartPosition.AtTime) position).time());
+  }
+
   /** Parses a position, or a plain number as an offset. Empty if the text is neither. */
   public static Optional<StartPosition> positionOrOffset(String text) {
     try {

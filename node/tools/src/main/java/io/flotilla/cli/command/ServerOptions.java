@@ -30,7 +30,8 @@ public final class ServerOptions {
       names = "--timeout",
       paramLabel = "DURATION",
       description =
-          "How long to keep trying, such as 500ms, 10s, 1m. Default: FLOTILLA_TIMEOUT, or 10s.")
+          "How long to keep trying, such as 500ms, 10s, 1m. Default: FLOTILLA_TIMEOUT, or 10s;"
+              + " longer for commands that may wait for the backup.")
   @Nullable Duration timeout;
 
   /** The servers from the flag, the environment or the default, in that order. */
@@ -41,10 +42,17 @@ public final class ServerOptions {
     return checked(Setting.SERVER.in(environment), Setting.SERVER.variable());
   }
 
-  /** The timeout, with the same precedence. */
-  Duration timeout(Map<String, String> environment) {
+  /**
+   * The timeout, with the same precedence.
+   *
+   * @param own the command's own default; null: the usual one
+   */
+  Duration timeout(Map<String, String> environment, @Nullable Duration own) {
     if (timeout != null) {
       return timeout;
+    }
+    if (own != null && environment.getOrDefault(Setting.TIMEOUT.variable(), "").isEmpty()) {
+      return own;
     }
     try {
       return new DurationConverter().convert(Setting.TIMEOUT.in(environment));

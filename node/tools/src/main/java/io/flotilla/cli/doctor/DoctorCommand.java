@@ -53,8 +53,7 @@ public final class DoctorCommand extends ClusterAction<Diagnosis> {
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) {
     Set<Check> wanted = wanted();
-    Evidence evidence =
-        new Examination(client, timeout(), true, wanted.contains(Check.GROUP_LAGGING)).run();
+    Evidence evidence = new Examination(client, timeout(), true, wanted).run();
     Diagnosis diagnosis = Diagnosis.of(evidence, wanted);
     printer.one(diagnosis, d -> d.text(printer.wide()));
     boolean wrong =

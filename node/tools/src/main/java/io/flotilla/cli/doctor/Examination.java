@@ -9,8 +9,12 @@ import io.flotilla.client.NodeDescription;
 import io.flotilla.client.NodeDescription.KafkaAddress;
 import io.flotilla.client.ServerAttempt;
 import io.flotilla.client.ServerAttempt.Reached;
+import io.flotilla.doctor.BackupChecks;
+import io.flotilla.doctor.BackupEvidence;
+import io.flotilla.doctor.Check;
 import io.flotilla.doctor.Evidence;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.sampler.BackupSampler;
 import io.flotilla.task.TaskThread;
 import io.flotilla.text.DisplayFormat;
 import java.io.IOException;
@@ -24,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -41,25 +46,25 @@ final class Examination {
   private final FlotillaClient client;
   private final Duration serverMax;
   private final boolean withAddresses;
-  private final boolean withGroups;
+  private final Set<Check> wanted;
 
   /**
    * @param timeout how long one server may take to respond, at most {@link #SERVER_MAX}
    * @param withAddresses connect to every address that a node advertises
-   * @param withGroups also describe consumer groups
+   * @param wanted consumer groups and the backup are only described for the checks that need them
    */
-  Examination(FlotillaClient client, Duration timeout, boolean withAddresses, boolean withGroups) {
+  Examination(FlotillaClient client, Duration timeout, boolean withAddresses, Set<Check> wanted) {
     this.client = client;
     this.serverMax = timeout.compareTo(SERVER_MAX) < 0 ? timeout : SERVER_MAX;
     this.withAddresses = withAddresses;
-    this.withGroups = withGroups;
+    this.wanted = wanted;
   }
 
   Evidence run() {
     Map<String, @Nullable String> servers = new LinkedHashMap<>();
     client.servers().forEach(server -> servers.put(server, problem(server)));
     if (!servers.containsValue(null)) {
-      return new Evidence(servers, Map.of(), null, null, List.of(), 0, null);
+      return new Evidence(servers, Map.of(), null, null, List.of(), 0, null, BackupEvidence.NONE);
     }
     Admin admin = client.admin();
     ClusterDescription cluster = admin.describeCluster(true);
@@ -74,11 +79,15 @@ final class Examination {
       tryKafkaAddresses(cluster, nodes);
     }
     List<GroupDescription> groups = new ArrayList<>();
+    BackupEvidence backup =
+        wanted.stream().anyMatch(BackupChecks.CHECKS::contains)
+            ? BackupSampler.take(admin, cluster, admin::listTopics)
+            : BackupEvidence.NONE;
     try {
-      int left = withGroups ? take(admin, groups) : 0;
-      return new Evidence(servers, nodes, cluster, ahead, groups, left, null);
+      int left = wanted.contains(Check.GROUP_LAGGING) ? take(admin, groups) : 0;
+      return new Evidence(servers, nodes, cluster, ahead, groups, left, null, backup);
     } catch (FlotillaClientException e) {
-      return new Evidence(servers, nodes, cluster, ahead, groups, 0, e.getMessage());
+      return new Evidence(servers, nodes, cluster, ahead, groups, 0, e.getMessage(), backup);
     }
   }
 

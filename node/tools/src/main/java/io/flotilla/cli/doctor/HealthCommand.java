@@ -9,6 +9,7 @@ import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -76,7 +77,7 @@ public final class HealthCommand extends ClusterAction<Health> {
 
   private Health check(FlotillaClient client) {
     try {
-      return Health.of(new Examination(client, timeout(), false, false).run());
+      return Health.of(new Examination(client, timeout(), false, Set.of()).run());
     } catch (FlotillaClientException e) {
       return Health.failed(e.getMessage());
     }

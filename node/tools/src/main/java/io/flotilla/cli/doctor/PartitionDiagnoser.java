@@ -13,7 +13,6 @@ import io.flotilla.client.ReplicaDescription.Role;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.doctor.Check;
 import io.flotilla.doctor.Finding;
-import io.flotilla.doctor.GroupText;
 import io.flotilla.doctor.NodeChecks;
 import io.flotilla.doctor.ReplicaChecks;
 import io.flotilla.doctor.Verdict;
@@ -251,7 +250,7 @@ final class PartitionDiagnoser {
         + node.nodeId()
         + " at "
         + DisplayFormat.address(node.host(), node.port())
-        + (silent == null ? "" : " for " + GroupText.span(silent));
+        + (silent == null ? "" : " for " + DisplayFormat.span(silent));
   }
 
   private Reason election() {

@@ -72,6 +72,20 @@ public final class Failures {
     return new CliException(withoutReason(asked.what(), message, where, failure));
   }
 
+  /** A rejection by the cluster, with a command's own explanation instead of the catalogue's. */
+  public static CliException advised(
+      ErrorReason reason, String message, String because, String hint) {
+    return new CliException(
+        new ErrorReport(
+            ErrorCatalogue.nameOf(reason),
+            ExitCode.of(reason).number(),
+            message,
+            null,
+            because,
+            hint,
+            null));
+  }
+
   /**
    * Reports an error without a Flotilla reason: a connection error, or a server that is no node.
    */

@@ -29,7 +29,8 @@ final class SettingText {
           + " age and size, compact by key. Also: compaction.lag.min=1m, compaction.lag.max=1d,"
           + " compaction.dirty.percent=50, tombstone.retention=1d. compress=false: do not compress"
           + " batches that arrive uncompressed. message.bytes.max=100KiB: the largest event."
-          + " Repeatable.";
+          + " backup=false: leave the topic out of the backup, only at creation."
+          + " retention.paused=true: remove no events. Repeatable.";
 
   private static final String UNLIMITED = "unlimited";
   private static final Pattern SIZE = Pattern.compile("(\\d{1,15})(B|KiB|MiB|GiB|TiB)?");
@@ -78,7 +79,9 @@ final class SettingText {
       case COMPACTION_LAG_MAX -> settings.withCompactionLagMax(time(name, text));
       case COMPACTION_DIRTY_PERCENT -> settings.withCompactionDirtyPercent(percent(text));
       case TOMBSTONE_RETENTION -> settings.withTombstoneRetention(time(name, text));
-      case COMPRESS -> settings.withCompress(compress(text));
+      case COMPRESS -> settings.withCompress(truth(name, text));
+      case BACKUP -> settings.withBackup(truth(name, text));
+      case RETENTION_PAUSED -> settings.withRetentionPaused(truth(name, text));
       case MESSAGE_BYTES_MAX ->
           settings.withMessageBytesMax((int) bytes(name, text, Integer.MAX_VALUE));
     };
@@ -96,12 +99,12 @@ final class SettingText {
         "use for example --set cleanup=compact");
   }
 
-  private static boolean compress(String text) {
+  private static boolean truth(Name name, String text) {
     if (!text.matches("true|false")) {
       throw CliException.usage(
-          "cannot set compress to \"" + text + "\"",
+          "cannot set " + name(name) + " to \"" + text + "\"",
           "it is neither true nor false",
-          "use for example --set compress=false");
+          "use for example --set " + name(name) + "=false");
     }
     return Boolean.parseBoolean(text);
   }
@@ -178,17 +181,7 @@ final class SettingText {
   }
 
   private static String text(Duration time) {
-    long ms = time.toMillis();
-    if (ms < 0) {
-      return UNLIMITED;
-    }
-    long[] units = {86_400_000, 3_600_000, 60_000, 1_000};
-    for (int i = 0; i < units.length; i++) {
-      if (ms > 0 && ms % units[i] == 0) {
-        return ms / units[i] + "dhms".substring(i, i + 1);
-      }
-    }
-    return ms + "ms";
+    return time.isNegative() ? UNLIMITED : DurationConverter.text(time);
   }
 
   private static String text(long bytes) {

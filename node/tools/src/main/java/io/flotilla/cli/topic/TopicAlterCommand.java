@@ -13,10 +13,12 @@ import io.flotilla.client.TopicChange;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicSettings.Name;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -81,6 +83,13 @@ final class TopicAlterCommand extends ClusterAction<TopicAlterCommand.Output> {
   @Option(names = "--dry-run", description = "Shows what would change; then exits with 3.")
   boolean dryRun;
 
+  @Mixin BackupFirst backup = new BackupFirst();
+
+  @Override
+  protected Duration defaultTimeout() {
+    return BackupFirst.TIMEOUT;
+  }
+
   @Override
   protected String topic() {
     return name;
@@ -102,7 +111,8 @@ final class TopicAlterCommand extends ClusterAction<TopicAlterCommand.Output> {
             .withReset(SettingText.names(reset))
             .withPartitions(partitions)
             .withReplicationFactor(replicas)
-            .withValidateOnly(dryRun);
+            .withValidateOnly(dryRun)
+            .withSkipBackup(backup.skip);
     TopicDescription before = client.admin().describeTopic(name);
     if (partitions > before.partitionCount() && !yes && !dryRun) {
       client.admin().alterTopic(change.withValidateOnly(true));

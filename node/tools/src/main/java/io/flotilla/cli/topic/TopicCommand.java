@@ -1,5 +1,6 @@
 package io.flotilla.cli.topic;
 
+import io.flotilla.cli.backup.TopicRestoreCommand;
 import io.flotilla.cli.command.CommandTable;
 import java.util.List;
 
@@ -39,6 +40,14 @@ public final class TopicCommand {
         .with(
             "delete",
             "Permanently deletes topics and their events.",
-            () -> new TopicDeleteCommand());
+            () -> new TopicDeleteCommand())
+        .with(
+            "restore",
+            "Restores a topic from a backup, with its committed offsets.",
+            () -> new TopicRestoreCommand())
+        .with(
+            "resume-retention",
+            "Resumes the retention that a restore has paused.",
+            () -> new TopicResumeRetentionCommand());
   }
 }

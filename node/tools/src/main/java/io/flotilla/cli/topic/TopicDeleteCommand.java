@@ -14,12 +14,16 @@ import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicResult;
 import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -33,7 +37,7 @@ import picocli.CommandLine.Parameters;
       "flotilla topic delete orders",
       "flotilla topic delete orders notifications --yes"
     },
-    seeAlso = {"flotilla topic list"})
+    seeAlso = {"flotilla topic list", "flotilla topic restore"})
 final class TopicDeleteCommand extends ClusterAction<List<TopicDeleteCommand.Output>> {
 
   @Doc("A topic that was deleted, or would be.")
@@ -43,7 +47,9 @@ final class TopicDeleteCommand extends ClusterAction<List<TopicDeleteCommand.Out
       @Doc("How many partitions it had.") int partitions,
       @Doc("False with --dry-run, or when the deletion was rejected.") boolean deleted,
       @Doc("The error reason, for `flotilla explain error`; null unless it was rejected.")
-          @Nullable String rejected) {}
+          @Nullable String rejected,
+      @Doc("How long the backup keeps its events; null if it does not have them.")
+          @Nullable Instant restorableUntil) {}
 
   @Parameters(
       paramLabel = "NAME",
@@ -58,6 +64,13 @@ final class TopicDeleteCommand extends ClusterAction<List<TopicDeleteCommand.Out
 
   @Option(names = "--dry-run", description = "Shows what would be deleted, and exits with 3.")
   boolean dryRun;
+
+  @Mixin BackupFirst backup = new BackupFirst();
+
+  @Override
+  protected Duration defaultTimeout() {
+    return BackupFirst.TIMEOUT;
+  }
 
   @Override
   protected String topic() {
@@ -82,12 +95,12 @@ final class TopicDeleteCommand extends ClusterAction<List<TopicDeleteCommand.Out
       confirmation(known.size()).ask(terminal, () -> ids(client.admin()));
     }
     List<TopicResult> results =
-        dryRun ? wouldBe(known, client.admin()) : client.admin().deleteTopics(names);
+        dryRun ? wouldBe(known, client.admin()) : client.admin().deleteTopics(names, backup.skip);
     TopicRejections rejections = new TopicRejections(results);
     rejections.throwOnly();
     printer.list(
         results.stream().map(result -> outputOf(result, known.get(result.name()))).toList(),
-        TopicDeleteCommand::text);
+        this::text);
     boolean rejected = rejections.report(terminal, "delete");
     return rejected ? ExitCode.NO : dryRun ? ExitCode.WOULD_CHANGE : ExitCode.DONE;
   }
@@ -126,7 +139,8 @@ final class TopicDeleteCommand extends ClusterAction<List<TopicDeleteCommand.Out
         topic == null ? result.topicId() : topic.topicId(),
         topic == null ? 0 : topic.partitionCount(),
         !dryRun && result.rejection() == null,
-        TopicRejections.reason(result));
+        TopicRejections.reason(result),
+        result.restorableUntil());
   }
 
   private Set<Long> ids(Admin admin) {
@@ -142,7 +156,7 @@ final class TopicDeleteCommand extends ClusterAction<List<TopicDeleteCommand.Out
             + (names.size() == 1 ? "topic " + names.get(0) : Text.count(topics.size(), "topic"))
             + " with "
             + Text.count(partitions, "partition")
-            + " and all events, permanently.");
+            + " and all events, permanently. Only a backup can bring them back.");
   }
 
   private TypedName confirmation(int topics) {
@@ -150,7 +164,7 @@ final class TopicDeleteCommand extends ClusterAction<List<TopicDeleteCommand.Out
     return new TypedName(TopicRejections.named(names), typed, "delete", "deleted");
   }
 
-  private static List<String> text(List<Output> all) {
+  private List<String> text(List<Output> all) {
     List<Output> done = all.stream().filter(topic -> topic.rejected() == null).toList();
     if (done.isEmpty()) {
       return List.of();
@@ -162,9 +176,22 @@ final class TopicDeleteCommand extends ClusterAction<List<TopicDeleteCommand.Out
             ? "topic " + first.name() + " (id " + first.topicId() + ", "
             : Text.count(done.size(), "topic") + " (";
     String size = Text.count(partitions, "partition") + ")";
+    if (!first.deleted()) {
+      return List.of("would delete " + what + size + ". Nothing changed.");
+    }
+    List<Output> saved = done.stream().filter(topic -> topic.restorableUntil() != null).toList();
+    if (saved.isEmpty()) {
+      return List.of("deleted " + what + size + ". Next: flotilla topic list");
+    }
+    Output one = saved.get(0);
     return List.of(
-        first.deleted()
-            ? "deleted " + what + size + ". Next: flotilla topic list"
-            : "would delete " + what + size + ". Nothing changed.");
+        "deleted " + what + size,
+        BackupFirst.kept(Objects.requireNonNull(one.restorableUntil()), utc())
+            + (saved.size() < done.size() ? " It has " + saved.size() + " of these topics." : ""),
+        (done.size() == 1 ? "To undo it" : "To undo it, for each topic")
+            + ": flotilla topic restore "
+            + one.name()
+            + " --id "
+            + one.topicId());
   }
 }

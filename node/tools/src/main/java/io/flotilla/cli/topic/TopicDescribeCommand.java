@@ -11,8 +11,10 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.FlotillaClientException.Kind;
 import io.flotilla.client.PartitionDescription;
+import io.flotilla.client.Restore;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.TopicDescription;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.search.OffsetRange;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +44,8 @@ final class TopicDescribeCommand extends WatchableAction<TopicDetail> {
   protected void queryAndPrint(FlotillaClient client, Printer printer) {
     Admin admin = client.admin();
     TopicDescription topic = admin.describeTopic(name, true);
-    Map<Integer, Long> starts = offsets(admin, StartPosition.earliest(), printer);
+    Map<Integer, Long> starts =
+        isReadable(topic, admin) ? offsets(admin, StartPosition.earliest(), printer) : Map.of();
     Map<Integer, Long> ends =
         starts.isEmpty() ? Map.of() : offsets(admin, StartPosition.latest(), printer);
     TopicDetail detail =
@@ -54,8 +57,25 @@ final class TopicDescribeCommand extends WatchableAction<TopicDetail> {
             topic.created(),
             topic.partitions().stream().map(p -> row(p, starts, ends)).toList(),
             SettingText.rows(topic.settings(), topic.ownSettings()),
-            topic.storedBytes());
+            topic.storedBytes(),
+            topic.restore());
     printer.one(detail, d -> text(d, printer.wide()));
+  }
+
+  /** While a topic is being restored, calls for its offsets wait, except on a standby. */
+  private static boolean isReadable(TopicDescription topic, Admin admin) {
+    try {
+      return topic.restore().isEmpty()
+          || admin.backups().listRestores().stream()
+              .anyMatch(
+                  one ->
+                      one.id().equals(topic.restore()) && one.state() == Restore.State.FOLLOWING);
+    } catch (FlotillaClientException e) {
+      if (e.reason() != ErrorReason.ERROR_REASON_PERMISSION_DENIED) {
+        throw e;
+      }
+      return false;
+    }
   }
 
   /** Offsets by partition. If a partition has no leader, returns none and prints a note. */
@@ -87,6 +107,10 @@ final class TopicDescribeCommand extends WatchableAction<TopicDetail> {
   private List<String> text(TopicDetail topic, boolean wide) {
     List<String> lines = new ArrayList<>();
     lines.add("topic     " + topic.name() + " (id " + topic.topicId() + ")");
+    if (!topic.restore().isEmpty()) {
+      lines.add(
+          "state     not open: " + topic.restore() + " fills it; see flotilla operation list");
+    }
     lines.add(
         "size      "
             + Text.count(topic.partitionCount(), "partition")

@@ -16,7 +16,8 @@ record TopicDetail(
     @Doc("Its partitions, in order.") List<PartitionRow> partitions,
     @Doc("Its settings.") List<SettingRow> settings,
     @Doc("Bytes of its events on one replica, after compression; null if not known.")
-        @Nullable Long storedBytes) {
+        @Nullable Long storedBytes,
+    @Doc("The id of the restore that fills it; empty if it is open.") String restore) {
 
   /** One setting. */
   @Doc("A setting.")

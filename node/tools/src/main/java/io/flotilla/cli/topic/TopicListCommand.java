@@ -33,7 +33,8 @@ final class TopicListCommand extends WatchableAction<List<TopicListCommand.Row>>
       @Doc("How many replicas each has.") int replicas,
       @Doc("When it was created.") Instant created,
       @Doc("Bytes of its events on one replica, after compression; null if not known.")
-          @Nullable Long storedBytes) {}
+          @Nullable Long storedBytes,
+      @Doc("The id of the restore that fills it; empty if it is open.") String restore) {}
 
   private static final Comparator<Row> LARGEST_FIRST =
       Comparator.comparing(Row::storedBytes, Comparator.nullsLast(Comparator.reverseOrder()));
@@ -64,7 +65,8 @@ final class TopicListCommand extends WatchableAction<List<TopicListCommand.Row>>
                         topic.partitionCount(),
                         topic.replicationFactor(),
                         topic.created(),
-                        topic.storedBytes()))
+                        topic.storedBytes(),
+                        topic.restore()))
             .sorted(bySize ? LARGEST_FIRST : Comparator.comparing(Row::name))
             .toList();
     Table<Row> table =
@@ -75,6 +77,9 @@ final class TopicListCommand extends WatchableAction<List<TopicListCommand.Row>>
             .number("SIZE", row -> Text.bytesOrNone(row.storedBytes()))
             .text("CREATED", row -> Text.time(row.created(), utc()))
             .wideNumber("ID", row -> String.valueOf(row.topicId()));
+    if (rows.stream().anyMatch(row -> !row.restore().isEmpty())) {
+      table.text("FILLED BY", Row::restore);
+    }
     printer.list(rows, table, whenEmpty());
   }
 

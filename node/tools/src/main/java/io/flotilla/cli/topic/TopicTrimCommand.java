@@ -6,19 +6,25 @@ import io.flotilla.cli.command.TypedName;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Doc;
+import io.flotilla.cli.output.Json;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.Admin;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.PartitionTrim;
 import io.flotilla.client.StartPosition;
 import io.flotilla.search.OffsetRange;
 import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -39,7 +45,11 @@ final class TopicTrimCommand extends ClusterAction<List<TopicTrimCommand.Row>> {
       @Doc("The log start before trimming.") long logStartBefore,
       @Doc("The log start: the first retained offset.") long logStart,
       @Doc("How many events are deleted.") long events,
-      @Doc("False with --dry-run.") boolean trimmed) {}
+      @Doc("False with --dry-run.") boolean trimmed,
+      @Doc("A restore at this time has the deleted events; null if none is known.")
+          @Nullable Instant restorableAt,
+      @Doc("How long the backup keeps the deleted events; null if it does not have them.")
+          @Nullable Instant restorableUntil) {}
 
   @Parameters(paramLabel = "NAME", description = "The topic.")
   String name = "";
@@ -65,6 +75,13 @@ final class TopicTrimCommand extends ClusterAction<List<TopicTrimCommand.Row>> {
 
   @Option(names = "--dry-run", description = "Shows what would be deleted; then exits with 3.")
   boolean dryRun;
+
+  @Mixin BackupFirst backup = new BackupFirst();
+
+  @Override
+  protected Duration defaultTimeout() {
+    return BackupFirst.TIMEOUT;
+  }
 
   @Override
   protected String topic() {
@@ -105,6 +122,7 @@ final class TopicTrimCommand extends ClusterAction<List<TopicTrimCommand.Row>> {
             .number(dryRun ? "WOULD BE" : "LOG START", Row::logStart)
             .number("EVENTS", Row::events);
     printer.list(plan, table, "topic " + name + " has no partitions");
+    noteHowToUndo(plan, terminal);
     return dryRun && events > 0 ? ExitCode.WOULD_CHANGE : ExitCode.DONE;
   }
 
@@ -131,7 +149,9 @@ final class TopicTrimCommand extends ClusterAction<List<TopicTrimCommand.Row>> {
               ? at.offset()
               : cuts.getOrDefault(partition, end);
       requireInside(partition, cut, end);
-      plan.add(new Row(partition, start, Math.max(start, cut), Math.max(0, cut - start), false));
+      plan.add(
+          new Row(
+              partition, start, Math.max(start, cut), Math.max(0, cut - start), false, null, null));
     }
     return plan;
   }
@@ -159,7 +179,33 @@ final class TopicTrimCommand extends ClusterAction<List<TopicTrimCommand.Row>> {
   }
 
   private Row trim(Admin admin, Row row) {
-    long start = admin.trimPartition(name, row.partition(), row.logStart());
-    return new Row(row.partition(), row.logStartBefore(), start, row.events(), true);
+    PartitionTrim trim = admin.trimPartition(name, row.partition(), row.logStart(), backup.skip);
+    return new Row(
+        row.partition(),
+        row.logStartBefore(),
+        trim.logStart(),
+        row.events(),
+        true,
+        trim.restorableAt(),
+        trim.restorableUntil());
+  }
+
+  /** The time of the first trim counts, because later points lack that partition's events. */
+  private void noteHowToUndo(List<Row> trimmed, Terminal terminal) {
+    for (Row row : trimmed) {
+      if (row.events() > 0 && row.restorableUntil() != null) {
+        String at = row.restorableAt() == null ? "TIME" : Json.time(row.restorableAt());
+        terminal.note(BackupFirst.kept(row.restorableUntil(), utc()));
+        terminal.note(
+            "To get them back: flotilla topic restore "
+                + name
+                + " --at "
+                + at
+                + " --as "
+                + name
+                + "-old");
+        return;
+      }
+    }
   }
 }

@@ -3,11 +3,14 @@ package io.flotilla.console.monitor;
 import io.flotilla.client.Admin;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.console.web.Rejection;
+import io.flotilla.doctor.BackupEvidence;
+import io.flotilla.sampler.BackupSampler;
 import io.flotilla.sampler.ClusterSample;
 import io.flotilla.sampler.GroupSample;
 import io.flotilla.sampler.GroupSampler;
 import io.flotilla.sampler.History;
 import io.flotilla.sampler.Point;
+import io.flotilla.sampler.TopicSample;
 import io.flotilla.task.TaskThread;
 import java.time.Duration;
 import java.util.Collection;
@@ -24,8 +27,8 @@ import org.slf4j.LoggerFactory;
  * and for a minute afterwards. Otherwise it samples every twenty seconds, so that the last hour is
  * always available. Large clusters are sampled less often. All pages are built from the latest
  * sample, through a {@link ClusterView}. Runs on the thread {@code flotilla-console-sample}.
- * Consumer groups are sampled on {@code flotilla-console-groups}, because coordinators may not
- * respond for seconds. Thread-safe.
+ * Consumer groups and the backup are sampled on {@code flotilla-console-groups}, because their
+ * leaders may not respond for seconds. Thread-safe.
  */
 public final class ClusterMonitor implements AutoCloseable {
 
@@ -61,6 +64,7 @@ public final class ClusterMonitor implements AutoCloseable {
       new TaskThread("flotilla-console-groups", "the console could not sample consumer groups");
   private Runnable cancelNext = () -> {};
   private volatile @Nullable String groupsProblem;
+  private volatile BackupEvidence backup = BackupEvidence.unknown("not sampled yet");
   private @Nullable ClusterSample latest;
   private @Nullable RuntimeException problem;
   private long problems;
@@ -162,7 +166,7 @@ public final class ClusterMonitor implements AutoCloseable {
     RuntimeException fault = null;
     try {
       sample = ClusterSample.take(admin.get(), before, groups.listed());
-      sampleGroups();
+      sampleGroupsAndBackup(sample);
       remember(before, sample);
     } catch (FlotillaClientException e) {
       LOG.debug("could not sample the cluster", e);
@@ -189,7 +193,7 @@ public final class ClusterMonitor implements AutoCloseable {
     }
   }
 
-  private void sampleGroups() {
+  private void sampleGroupsAndBackup(ClusterSample sample) {
     if (!sampling.compareAndSet(false, true)) {
       return;
     }
@@ -198,6 +202,11 @@ public final class ClusterMonitor implements AutoCloseable {
           try {
             listGroups();
             groups.sampleNext(admin.get());
+            backup =
+                BackupSampler.take(
+                    admin.get(),
+                    sample.cluster(),
+                    () -> sample.topics().values().stream().map(TopicSample::description).toList());
           } finally {
             sampling.set(false);
           }
@@ -254,6 +263,11 @@ public final class ClusterMonitor implements AutoCloseable {
   /** Why the last listing of groups failed; null if it succeeded. */
   @Nullable String groupsProblem() {
     return groupsProblem;
+  }
+
+  /** The last sample of the backup and the restores. */
+  BackupEvidence backup() {
+    return backup;
   }
 
   /** Lists the groups now, to include recent changes. */

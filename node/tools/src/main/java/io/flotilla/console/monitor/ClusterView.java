@@ -9,6 +9,7 @@ import io.flotilla.client.ClusterDescription;
 import io.flotilla.client.ReplicaDescription;
 import io.flotilla.console.web.Rejection;
 import io.flotilla.console.web.Rights;
+import io.flotilla.doctor.BackupEvidence;
 import io.flotilla.sampler.ClusterSample;
 import io.flotilla.sampler.GroupSample;
 import io.flotilla.sampler.Point;
@@ -86,6 +87,21 @@ public final class ClusterView {
   /** Why the last listing of groups failed; null if it succeeded. */
   public @Nullable String groupsProblem() {
     return monitor.groupsProblem();
+  }
+
+  /** The backup and the restores. Its sentences still have to be {@linkplain #masked masked}. */
+  public BackupEvidence backup() {
+    BackupEvidence all = monitor.backup();
+    return new BackupEvidence(
+        all.status(),
+        all.restores(),
+        all.paused().stream().filter(mask::shows).toList(),
+        all.problem());
+  }
+
+  /** The sentences without the names of topics that the caller may not describe. */
+  public List<String> masked(List<String> sentences) {
+    return mask.texts(sentences);
   }
 
   /** The last hour. Its sums would show the traffic of what is hidden: then only the present. */

@@ -13,6 +13,7 @@ import io.flotilla.client.Position;
 import io.flotilla.client.Producer;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.TopicChange;
+import io.flotilla.client.TopicResult;
 import io.flotilla.client.TopicSettings;
 import io.flotilla.console.monitor.ClusterMonitor;
 import io.flotilla.console.web.Rejection;
@@ -120,9 +121,14 @@ public final class Actions {
     String name = text(wish, "name");
     confirmed(wish, name);
     sameTopic(wish, name);
-    admin().deleteTopic(name);
+    TopicResult deleted = admin().deleteTopics(List.of(name)).get(0);
+    if (deleted.rejection() != null) {
+      throw deleted.rejection();
+    }
     monitor.freshSample();
-    return done("deleted topic " + name + ": its name is free");
+    String undo =
+        deleted.restorableUntil() == null ? "" : ". To undo it: flotilla topic restore " + name;
+    return done("deleted topic " + name + ": its name is free" + undo);
   }
 
   private Object resetGroup(JsonNode wish) {
@@ -259,7 +265,9 @@ public final class Actions {
             case COMPACTION_LAG_MAX -> settings.withCompactionLagMax(time);
             case COMPACTION_DIRTY_PERCENT -> settings.withCompactionDirtyPercent(value.asInt());
             case TOMBSTONE_RETENTION -> settings.withTombstoneRetention(time);
-            case COMPRESS -> settings.withCompress(compress(value.asText()));
+            case COMPRESS -> settings.withCompress(truth(field));
+            case BACKUP -> settings.withBackup(truth(field));
+            case RETENTION_PAUSED -> settings.withRetentionPaused(truth(field));
             case MESSAGE_BYTES_MAX ->
                 settings.withMessageBytesMax(Ints.saturatedCast(value.asLong()));
           };
@@ -267,9 +275,10 @@ public final class Actions {
     return settings;
   }
 
-  private static boolean compress(String word) {
+  private static boolean truth(Map.Entry<String, JsonNode> setting) {
+    String word = setting.getValue().asText();
     if (!word.matches("true|false")) {
-      throw Rejection.badRequest("compress must be true or false");
+      throw Rejection.badRequest(setting.getKey() + " must be true or false");
     }
     return Boolean.parseBoolean(word);
   }

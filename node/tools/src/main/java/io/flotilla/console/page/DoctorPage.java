@@ -1,6 +1,7 @@
 package io.flotilla.console.page;
 
 import io.flotilla.console.monitor.ClusterView;
+import io.flotilla.doctor.BackupChecks;
 import io.flotilla.doctor.Check;
 import io.flotilla.doctor.Checks;
 import io.flotilla.doctor.Evidence;
@@ -79,14 +80,24 @@ record DoctorPage(String result, long atMs, List<Row> checks) {
   static List<Finding> findings(ClusterView view) {
     ClusterSample sample = view.sample();
     Collection<GroupSample> samples = view.groups().values();
-    return Checks.all(
-        new Evidence(
-            Collections.singletonMap("node " + sample.cluster().answeredBy(), null),
-            Map.of(),
-            sample.cluster(),
-            null,
-            samples.stream().map(GroupSample::group).toList(),
-            Math.max(0, sample.groups().size() - samples.size()),
-            view.groupsProblem()));
+    List<Finding> findings =
+        Checks.all(
+            new Evidence(
+                Collections.singletonMap("node " + sample.cluster().answeredBy(), null),
+                Map.of(),
+                sample.cluster(),
+                null,
+                samples.stream().map(GroupSample::group).toList(),
+                Math.max(0, sample.groups().size() - samples.size()),
+                view.groupsProblem(),
+                view.backup()));
+    return findings.stream().map(one -> masked(one, view)).toList();
+  }
+
+  /** The other checks get their data masked already. */
+  private static Finding masked(Finding one, ClusterView view) {
+    return BackupChecks.CHECKS.contains(one.check())
+        ? new Finding(one.check(), one.verdict(), view.masked(one.what()), one.command())
+        : one;
   }
 }

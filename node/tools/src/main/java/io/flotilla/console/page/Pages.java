@@ -37,6 +37,7 @@ public final class Pages {
   record Overview(
       Headline health,
       DoctorPage.Sum doctor,
+      BackupPanel backup,
       long atMs,
       String cluster,
       int topics,
@@ -123,6 +124,7 @@ public final class Pages {
     return new Overview(
         Headline.of(sample, findings),
         DoctorPage.sum(findings),
+        BackupPanel.of(view.backup(), findings),
         sample.atMs(),
         sample.cluster().clusterId(),
         sample.cluster().topicCount(),

@@ -14,7 +14,8 @@ record TopicRow(
     long leaderless,
     long incomplete,
     String cleanup,
-    long retentionMs) {
+    long retentionMs,
+    String restore) {
 
   static TopicRow of(TopicSample topic) {
     TopicSettings settings = topic.description().settings();
@@ -28,6 +29,7 @@ record TopicRow(
         topic.leaderless(),
         topic.incomplete(),
         SettingValues.cleanup(settings),
-        SettingValues.millis(settings.retentionTime()));
+        SettingValues.millis(settings.retentionTime()),
+        topic.description().restore());
   }
 }

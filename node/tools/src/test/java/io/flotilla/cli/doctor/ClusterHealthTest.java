@@ -9,6 +9,7 @@ import io.flotilla.client.NodeDescription.DiskState;
 import io.flotilla.client.NodeDescription.State;
 import io.flotilla.client.ReplicaDescription;
 import io.flotilla.client.ReplicaDescription.Role;
+import io.flotilla.doctor.BackupEvidence;
 import io.flotilla.doctor.Evidence;
 import java.time.Duration;
 import java.time.Instant;
@@ -60,7 +61,8 @@ final class ClusterHealthTest {
             Duration.ofHours(1),
             List.of(),
             0,
-            null));
+            null,
+            BackupEvidence.NONE));
   }
 
   private static final NodeDescription ONE = node(1, State.UP, DiskState.NORMAL, 50);

@@ -15,6 +15,7 @@ import io.flotilla.client.NodeDescription.State;
 import io.flotilla.client.ReplicaDescription;
 import io.flotilla.client.ReplicaDescription.Role;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.doctor.BackupEvidence;
 import io.flotilla.doctor.Check;
 import io.flotilla.doctor.Evidence;
 import io.flotilla.doctor.Verdict;
@@ -96,7 +97,7 @@ final class DiagnosisTest {
     Map<String, @Nullable String> servers = new HashMap<>();
     servers.put("h:9001", null);
     return Diagnosis.of(
-        new Evidence(servers, reached, cluster, ahead, groups, 0, null),
+        new Evidence(servers, reached, cluster, ahead, groups, 0, null, BackupEvidence.NONE),
         EnumSet.allOf(Check.class));
   }
 
@@ -292,7 +293,7 @@ final class DiagnosisTest {
     servers.put("h:1", "name resolved, but no connection is accepted");
     Diagnosis diagnosis =
         Diagnosis.of(
-            new Evidence(servers, Map.of(), null, null, List.of(), 0, null),
+            new Evidence(servers, Map.of(), null, null, List.of(), 0, null, BackupEvidence.NONE),
             EnumSet.allOf(Check.class));
     assertThat(diagnosis.result()).isEqualTo("fail");
     assertThat(diagnosis.checks().get(0).check()).isEqualTo("Connection");

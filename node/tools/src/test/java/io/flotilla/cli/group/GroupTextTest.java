@@ -11,6 +11,7 @@ import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.doctor.GroupText;
+import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -97,7 +98,7 @@ final class GroupTextTest {
   void durationsAreRoundedToOneUnit() {
     assertThat(
             List.of(850L, 42_000L, 118_000L, 7_300_000L, 300_000_000L).stream()
-                .map(millis -> GroupText.span(Duration.ofMillis(millis))))
+                .map(millis -> DisplayFormat.span(Duration.ofMillis(millis))))
         .containsExactly("850 ms", "42 s", "2 min", "2 h", "3 days");
   }
 

@@ -1,0 +1,164 @@
+package io.flotilla.cli.backup;
+
+import io.flotilla.cli.command.ClusterAction;
+import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.error.ExitCode;
+import io.flotilla.cli.output.Doc;
+import io.flotilla.cli.output.Printer;
+import io.flotilla.cli.output.Table;
+import io.flotilla.cli.output.Text;
+import io.flotilla.client.BackupList;
+import io.flotilla.client.BackupPoint;
+import io.flotilla.client.FlotillaClient;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code flotilla backup list [URL]}. */
+@Examples(
+    value = {"flotilla backup list", "flotilla backup list s3://acme/prod --prefix orders"},
+    seeAlso = {"flotilla topic restore", "flotilla cluster restore"})
+final class BackupListCommand extends ClusterAction<BackupListCommand.Output> {
+
+  @Doc("The backups at a URL.")
+  record Output(
+      @Doc("The URL.") String url,
+      @Doc("Its clusters, by id; at most 100.") List<ClusterRow> clusters) {}
+
+  @Doc("The backup of one cluster.")
+  record ClusterRow(
+      @Doc("Its id, for --cluster-id.") String clusterId,
+      @Doc("Whether it is the cluster that responded.") boolean own,
+      @Doc("How many points it has.") long points,
+      @Doc("When its oldest point ended; null if there is none.") @Nullable Instant oldest,
+      @Doc("Its newest point; null if there is none.") @Nullable PointOutput newest,
+      @Doc("When its newest whole point ended; null if there is none.")
+          @Nullable Instant newestWhole,
+      @Doc("The topics of its newest point, and deleted ones; at most 5,000.")
+          List<TopicRow> topics,
+      @Doc("How many topics match, also those that are not listed.") int topicCount,
+      @Doc("The newest point of another copy of that cluster; empty if none.") String foreignPoint,
+      @Doc("Why its newest point cannot be read; empty if it can.") String problem) {
+
+    static ClusterRow of(BackupList.Cluster one) {
+      BackupPoint newest = one.newest();
+      return new ClusterRow(
+          one.clusterId(),
+          one.own(),
+          one.pointCount(),
+          one.oldest(),
+          newest == null ? null : PointOutput.of(newest),
+          one.newestWhole(),
+          one.topics().stream().map(TopicRow::of).toList(),
+          one.topicCount(),
+          one.foreignPoint(),
+          one.problem());
+    }
+  }
+
+  @Doc("A topic in a backup.")
+  record TopicRow(
+      @Doc("Its name.") String name,
+      @Doc("Its id in the cluster that wrote the backup, for --id.") long topicId,
+      @Doc("How many partitions.") int partitions,
+      @Doc("When the last point that has it ended; null if it was not deleted.")
+          @Nullable Instant lastPoint) {
+
+    static TopicRow of(BackupList.Topic one) {
+      return new TopicRow(one.name(), one.topicId(), one.partitionCount(), one.lastPoint());
+    }
+  }
+
+  @Parameters(
+      paramLabel = "URL",
+      arity = "0..1",
+      converter = UrlConverter.class,
+      description = UrlConverter.FORMS + " Default: this cluster's backup.")
+  String url = "";
+
+  @Option(
+      names = "--prefix",
+      paramLabel = "PREFIX",
+      description = "Only topics whose names begin with this.")
+  String prefix = "";
+
+  @Override
+  protected String intent() {
+    return "list backups";
+  }
+
+  @Override
+  protected Duration defaultTimeout() {
+    return BackupCommands.BUCKET_TIMEOUT;
+  }
+
+  @Override
+  protected ExitCode run(FlotillaClient client, Printer printer) {
+    BackupList found = client.admin().backups().list(url, prefix);
+    Output output = new Output(found.url(), found.clusters().stream().map(ClusterRow::of).toList());
+    printer.one(output, all -> text(all, printer.wide()));
+    return ExitCode.DONE;
+  }
+
+  private List<String> text(Output all, boolean wide) {
+    List<String> lines = new ArrayList<>();
+    lines.add((all.clusters().isEmpty() ? "there is no backup at " : "url        ") + all.url());
+    for (ClusterRow cluster : all.clusters()) {
+      lines.add("");
+      lines.addAll(head(cluster));
+      lines.addAll(topics(cluster, wide));
+    }
+    return lines.stream().map(Text::printable).toList();
+  }
+
+  private List<String> head(ClusterRow cluster) {
+    List<String> lines = new ArrayList<>();
+    lines.add("cluster    " + cluster.clusterId() + (cluster.own() ? " (this cluster)" : ""));
+    PointOutput newest = cluster.newest();
+    lines.add(
+        "points     "
+            + Text.count(cluster.points())
+            + (newest == null
+                ? ""
+                : ", from "
+                    + TimeConverter.ended(cluster.oldest(), utc())
+                    + " to "
+                    + newest.text(utc())));
+    if (newest != null && !newest.whole()) {
+      lines.add("last whole " + TimeConverter.ended(cluster.newestWhole(), utc()));
+    }
+    if (!cluster.foreignPoint().isEmpty()) {
+      lines.add(
+          "two copies of this cluster have written. A restore needs --point: "
+              + (newest == null ? "" : newest.name() + " or ")
+              + cluster.foreignPoint());
+    }
+    if (!cluster.problem().isEmpty()) {
+      lines.add("problem    " + cluster.problem());
+    }
+    return lines;
+  }
+
+  private List<String> topics(ClusterRow cluster, boolean wide) {
+    List<String> lines = new ArrayList<>();
+    if (!cluster.topics().isEmpty()) {
+      lines.add("");
+      lines.addAll(
+          new Table<TopicRow>()
+              .text("TOPIC", TopicRow::name)
+              .number("ID", row -> String.valueOf(row.topicId()))
+              .number("PARTITIONS", TopicRow::partitions)
+              .text("DELETED AFTER", row -> TimeConverter.ended(row.lastPoint(), utc()))
+              .render(cluster.topics(), wide));
+    }
+    int more = cluster.topicCount() - cluster.topics().size();
+    if (more > 0) {
+      lines.add(Text.count(more, "more topic") + "; select them with --prefix");
+    }
+    return lines;
+  }
+}

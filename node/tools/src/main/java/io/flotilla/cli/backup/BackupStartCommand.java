@@ -1,0 +1,72 @@
+package io.flotilla.cli.backup;
+
+import io.flotilla.cli.command.ClusterAction;
+import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.error.ExitCode;
+import io.flotilla.cli.output.Printer;
+import io.flotilla.cli.output.Text;
+import io.flotilla.client.Backups;
+import io.flotilla.client.FlotillaClient;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code flotilla backup start [URL]}. */
+@Command(
+    footer = {
+      "",
+      "The nodes take the endpoint, the region and the credentials of S3 from their own settings.",
+      "Whoever can read the bucket can read every topic."
+    })
+@Examples(
+    value = {
+      "flotilla backup start s3://acme/prod",
+      "flotilla backup start /mnt/backup --keep 30d --interval 1m"
+    },
+    seeAlso = {"flotilla backup status", "flotilla topic restore"})
+final class BackupStartCommand extends ClusterAction<StatusOutput> {
+
+  @Parameters(
+      paramLabel = "URL",
+      arity = "0..1",
+      converter = UrlConverter.class,
+      description =
+          UrlConverter.FORMS + " Default: the last backup's URL, or the nodes' setting backup.url.")
+  String url = "";
+
+  @Option(
+      names = "--keep",
+      paramLabel = "DURATION",
+      description = "How long a point stays restorable. Default: unchanged, or 7d.")
+  @Nullable Duration keep;
+
+  @Option(
+      names = "--interval",
+      paramLabel = "DURATION",
+      description = "The time between two points, 100ms to 1h. Default: unchanged, or 10s.")
+  @Nullable Duration interval;
+
+  @Override
+  protected String intent() {
+    return "start the backup";
+  }
+
+  @Override
+  protected Duration defaultTimeout() {
+    return BackupCommands.BUCKET_TIMEOUT;
+  }
+
+  @Override
+  protected ExitCode run(FlotillaClient client, Printer printer) {
+    Backups.Started started = client.admin().backups().start(url, keep, interval);
+    started.warnings().forEach(one -> printer.terminal().note("warning: " + Text.printable(one)));
+    StatusOutput status = StatusOutput.of(started.status());
+    printer.one(
+        status,
+        "backing up to " + Text.printable(status.url()) + ": " + status.settings(),
+        "Next: flotilla backup status");
+    return ExitCode.DONE;
+  }
+}

@@ -1,0 +1,39 @@
+package io.flotilla.cli.backup;
+
+import io.flotilla.cli.command.ClusterAction;
+import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.error.ExitCode;
+import io.flotilla.cli.output.Printer;
+import io.flotilla.cli.output.Text;
+import io.flotilla.client.FlotillaClient;
+import picocli.CommandLine.Command;
+
+/** {@code flotilla backup stop}. */
+@Command(
+    footer = {
+      "",
+      "It needs no bucket, and deletes nothing. Old objects then stay beyond the window, too."
+    })
+@Examples(
+    value = {"flotilla backup stop", "flotilla backup stop -o json"},
+    seeAlso = {"flotilla backup start", "flotilla backup list"})
+final class BackupStopCommand extends ClusterAction<StatusOutput> {
+
+  @Override
+  protected String intent() {
+    return "stop the backup";
+  }
+
+  @Override
+  protected ExitCode run(FlotillaClient client, Printer printer) {
+    StatusOutput status = StatusOutput.of(client.admin().backups().stop());
+    printer.one(
+        status,
+        status.url().isEmpty()
+            ? "there is no backup. Nothing changed."
+            : "the backup is stopped. Its objects stay in "
+                + Text.printable(status.url())
+                + ", also beyond the window.");
+    return ExitCode.DONE;
+  }
+}

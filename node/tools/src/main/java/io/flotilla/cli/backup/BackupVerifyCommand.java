@@ -1,0 +1,116 @@
+package io.flotilla.cli.backup;
+
+import io.flotilla.cli.command.ClusterAction;
+import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.command.Progress;
+import io.flotilla.cli.error.ExitCode;
+import io.flotilla.cli.output.Doc;
+import io.flotilla.cli.output.Printer;
+import io.flotilla.cli.output.Text;
+import io.flotilla.client.BackupVerification;
+import io.flotilla.client.FlotillaClient;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code flotilla backup verify [URL]}. */
+@Command(
+    footer = {
+      "",
+      "It downloads all events of the point. The exit code is 1 if a restore would lack",
+      "something. A damaged segment of the running backup is uploaded again, if the nodes still",
+      "have its events."
+    })
+@Examples(
+    value = {"flotilla backup verify", "flotilla backup verify s3://acme/prod -o json"},
+    seeAlso = {"flotilla backup list", "flotilla verify"})
+final class BackupVerifyCommand extends ClusterAction<BackupVerifyCommand.Output> {
+
+  @Doc("The result of verifying a point.")
+  record Output(
+      @Doc("The URL.") String url,
+      @Doc("The cluster that wrote the point.") String clusterId,
+      @Doc("The point.") PointOutput point,
+      @Doc("How many partitions it has.") int partitions,
+      @Doc("How many events were read.") long events,
+      @Doc("Their bytes, after compression.") long bytes,
+      @Doc("Whether a restore would be complete.") boolean restorable,
+      @Doc("What a restore would lack, with objects and offsets; at most 100.")
+          List<String> problems) {}
+
+  @Parameters(
+      paramLabel = "URL",
+      arity = "0..1",
+      converter = UrlConverter.class,
+      description = UrlConverter.FORMS + " Default: this cluster's backup.")
+  String url = "";
+
+  @Mixin PointOptions point = new PointOptions();
+
+  @Option(
+      names = "--within",
+      paramLabel = "DURATION",
+      description = "The timeout of the whole verification. Default: 1d.")
+  Duration within = Duration.ofDays(1);
+
+  @Override
+  protected String intent() {
+    return "verify the backup";
+  }
+
+  @Override
+  protected ExitCode run(FlotillaClient client, Printer printer) {
+    BackupVerification found;
+    try (Progress progress = new Progress(printer.terminal())) {
+      found =
+          client
+              .admin()
+              .backups()
+              .verify(point.source(url), within, sofar -> progress.show(progress(sofar)));
+    }
+    Output output =
+        new Output(
+            found.url(),
+            found.clusterId(),
+            PointOutput.of(found.point()),
+            found.partitionCount(),
+            found.events(),
+            found.bytesDone(),
+            found.problems().isEmpty(),
+            found.problems());
+    printer.one(output, this::text);
+    return output.restorable() ? ExitCode.DONE : ExitCode.NO;
+  }
+
+  private static String progress(BackupVerification sofar) {
+    return "read "
+        + Text.count(sofar.partitionsDone())
+        + " of "
+        + Text.count(sofar.partitionCount(), "partition")
+        + ", "
+        + Restores.share(sofar.bytesDone(), sofar.bytes());
+  }
+
+  private List<String> text(Output found) {
+    List<String> lines = new ArrayList<>();
+    lines.add("source     " + found.url() + ", cluster " + found.clusterId());
+    lines.add("point      " + found.point().text(utc()));
+    lines.add(
+        "read       "
+            + Text.count(found.partitions(), "partition")
+            + ", "
+            + Text.count(found.events(), "event")
+            + ", "
+            + Text.bytes(found.bytes()));
+    found.problems().forEach(problem -> lines.add("problem    " + problem));
+    lines.add(
+        found.restorable()
+            ? "this point can be restored"
+            : "a restore of this point would lack this. It needs --partial, or another point");
+    return lines.stream().map(Text::printable).toList();
+  }
+}

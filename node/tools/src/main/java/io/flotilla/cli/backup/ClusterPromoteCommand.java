@@ -1,0 +1,46 @@
+package io.flotilla.cli.backup;
+
+import io.flotilla.cli.command.ClusterAction;
+import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.error.ExitCode;
+import io.flotilla.cli.output.Printer;
+import io.flotilla.client.FlotillaClient;
+import java.time.Duration;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code flotilla cluster promote}. */
+@Command(
+    footer = {
+      "",
+      "The standby first imports what it can still reach, and also works without the bucket. It",
+      "cannot stop the old cluster. If that still runs: stop its clients, and run flotilla backup",
+      "now there."
+    })
+@Examples(
+    value = {"flotilla cluster promote", "flotilla cluster promote --partial"},
+    seeAlso = {"flotilla cluster restore", "flotilla backup start"})
+public final class ClusterPromoteCommand extends ClusterAction<RestoreOutput> {
+
+  @Option(
+      names = "--partial",
+      description = "Also opens topics that are incomplete, or have stopped following.")
+  boolean partial;
+
+  @Override
+  protected String intent() {
+    return "promote the cluster";
+  }
+
+  @Override
+  protected Duration defaultTimeout() {
+    return BackupCommands.TRANSFER_TIMEOUT;
+  }
+
+  @Override
+  protected ExitCode run(FlotillaClient client, Printer printer) {
+    RestoreOutput output = RestoreOutput.of(client.admin().backups().promote(partial, timeout()));
+    printer.one(output, same -> same.text(utc()));
+    return output.exitCode();
+  }
+}

@@ -1,0 +1,111 @@
+package io.flotilla.cli.backup;
+
+import io.flotilla.cli.command.ClusterAction;
+import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.error.ExitCode;
+import io.flotilla.cli.error.Failures;
+import io.flotilla.cli.output.Printer;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.FlotillaClientException;
+import io.flotilla.client.Restore;
+import io.flotilla.client.TopicRestore;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.text.DisplayFormat;
+import java.time.Duration;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code flotilla topic restore NAME}. */
+@Command(
+    footer = {
+      "",
+      "Without --at, it takes the last point that has the topic. It never overwrites a topic: use",
+      "--as while the name is taken. Events keep their offsets. The new topic opens when it is",
+      "complete, with its retention paused. Ctrl-C ends the command, not the restore."
+    })
+@Examples(
+    value = {
+      "flotilla topic restore orders",
+      "flotilla topic restore orders --at -15m --as orders-old",
+      "flotilla topic restore orders --from s3://acme/prod --as orders-copy --dry-run"
+    },
+    seeAlso = {
+      "flotilla backup list",
+      "flotilla topic resume-retention",
+      "flotilla operation watch"
+    })
+public final class TopicRestoreCommand extends ClusterAction<RestoreOutput> {
+
+  @Parameters(paramLabel = "NAME", description = "The topic's name in the backup.")
+  String name = "";
+
+  @Option(
+      names = "--as",
+      paramLabel = "NAME",
+      description = "The name of the new topic. Default: the same name.")
+  String newName = "";
+
+  @Option(
+      names = "--from",
+      paramLabel = "URL",
+      converter = UrlConverter.class,
+      description = UrlConverter.FORMS + " Default: this cluster's backup.")
+  String url = "";
+
+  @Option(
+      names = "--id",
+      paramLabel = "N",
+      description = "The topic's id in the backup, if several topics had the name.")
+  long topicId;
+
+  @Mixin PointOptions point = new PointOptions();
+
+  @Mixin RestoreOptions how = new RestoreOptions();
+
+  @Override
+  protected String intent() {
+    return "restore topic \"" + name + "\"";
+  }
+
+  @Override
+  protected Duration defaultTimeout() {
+    return BackupCommands.BUCKET_TIMEOUT;
+  }
+
+  @Override
+  protected ExitCode run(FlotillaClient client, Printer printer) throws InterruptedException {
+    var wanted =
+        new TopicRestore(name, topicId, newName, point.source(url), how.partial, how.dryRun);
+    Restore begun;
+    try {
+      begun = client.admin().backups().restoreTopic(wanted, timeout());
+    } catch (FlotillaClientException e) {
+      throw explained(e);
+    }
+    return how.finish(begun, client.admin(), printer, utc());
+  }
+
+  /** The usual advice for these reasons is about the cluster's topics, not those of a backup. */
+  private RuntimeException explained(FlotillaClientException e) {
+    String message = "cannot " + intent() + ": " + e.getMessage();
+    if (e.reason() == ErrorReason.ERROR_REASON_TOPIC_EXISTS) {
+      return Failures.advised(
+          e.reason(),
+          message,
+          "a restore never overwrites a topic",
+          "give the new topic another name: --as " + name + "-old");
+    }
+    if (e.reason() == ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND) {
+      return Failures.advised(
+          e.reason(),
+          message,
+          "the backup does not have this topic at that time",
+          ("see what it has: flotilla backup list "
+                  + (url.isEmpty() ? "" : DisplayFormat.shellWord(url)))
+              .strip());
+    }
+    return e;
+  }
+}

@@ -1,0 +1,26 @@
+package io.flotilla.cli.topic;
+
+import io.flotilla.cli.output.Text;
+import java.time.Duration;
+import java.time.Instant;
+import picocli.CommandLine.Option;
+
+/** The option of commands that remove events, for which the nodes first back the topic up. */
+final class BackupFirst {
+
+  /** The nodes wait up to 15 s for the backup. */
+  static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  @Option(
+      names = "--skip-backup",
+      description =
+          "Goes ahead without waiting until the backup has the events that this may remove.")
+  boolean skip;
+
+  /** Says until when deleted events can be restored, and when they are erased. */
+  static String kept(Instant until, boolean utc) {
+    return "The backup keeps the events until "
+        + Text.time(until, utc)
+        + ", and erases them within 4 more days.";
+  }
+}

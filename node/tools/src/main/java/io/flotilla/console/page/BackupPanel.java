@@ -1,0 +1,53 @@
+package io.flotilla.console.page;
+
+import io.flotilla.client.BackupStatus;
+import io.flotilla.client.Restore;
+import io.flotilla.doctor.BackupChecks;
+import io.flotilla.doctor.BackupEvidence;
+import io.flotilla.doctor.Check;
+import io.flotilla.doctor.Finding;
+import io.flotilla.doctor.Verdict;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The backup on the front page.
+ *
+ * @param url empty unless the backup runs
+ * @param fromMs the oldest point, in milliseconds since 1970; 0 if none is known
+ * @param lines up to when a restore is possible, then restores in progress and problems
+ */
+record BackupPanel(String url, long fromMs, List<Line> lines) {
+
+  /**
+   * One sentence of a check.
+   *
+   * @param result ok, warn or fail; unknown also for a note, such as that there is no backup
+   */
+  record Line(String result, String text) {}
+
+  private static final Set<Restore.State> ACTIVE =
+      Set.of(Restore.State.RUNNING, Restore.State.FOLLOWING);
+
+  static BackupPanel of(BackupEvidence backup, List<Finding> findings) {
+    BackupStatus status = backup.status();
+    boolean runs = status != null && status.running();
+    boolean restores = backup.restores().stream().anyMatch(one -> ACTIVE.contains(one.state()));
+    List<Line> lines = new ArrayList<>();
+    for (Finding one : findings) {
+      boolean always = one.check() == Check.BACKUP_BEHIND;
+      boolean shown = always || one.wrong() || (restores && one.check() == Check.RESTORES);
+      if (shown && BackupChecks.CHECKS.contains(one.check())) {
+        Verdict verdict = always && !runs && !one.wrong() ? Verdict.UNKNOWN : one.verdict();
+        lines.add(always ? 0 : lines.size(), new Line(verdict.text(), one.what().get(0)));
+      }
+    }
+    if (status == null || !runs) {
+      return new BackupPanel("", 0, lines);
+    }
+    Instant from = status.restorableFrom();
+    return new BackupPanel(status.url(), from == null ? 0 : from.toEpochMilli(), lines);
+  }
+}

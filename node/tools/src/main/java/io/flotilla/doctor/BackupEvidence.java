@@ -1,0 +1,32 @@
+package io.flotilla.doctor;
+
+import io.flotilla.client.BackupStatus;
+import io.flotilla.client.Restore;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a cluster has reported about its backup and its restores. Immutable.
+ *
+ * @param status null if the cluster cannot have a backup yet, or did not report it
+ * @param paused the open topics whose retention is paused
+ * @param problem why the cluster did not report; null: it did
+ */
+public record BackupEvidence(
+    @Nullable BackupStatus status,
+    List<Restore> restores,
+    List<String> paused,
+    @Nullable String problem) {
+
+  /** A cluster whose version or feature level has no backup. */
+  public static final BackupEvidence NONE = new BackupEvidence(null, List.of(), List.of(), null);
+
+  public BackupEvidence {
+    restores = List.copyOf(restores);
+    paused = List.copyOf(paused);
+  }
+
+  public static BackupEvidence unknown(String why) {
+    return new BackupEvidence(null, List.of(), List.of(), why);
+  }
+}

@@ -2,10 +2,16 @@ package io.flotilla.node.kafka.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.kafka.wire.protocol.Errors;
+import io.flotilla.node.kafka.call.KafkaErrors;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** A request with five parts, of which three are served at a time. */
 class GroupApisTest {
@@ -42,5 +48,18 @@ class GroupApisTest {
 
     assertThat(response).isCompletedExceptionally();
     assertThat(begun).hasSize(3);
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      names = {
+        "ERROR_REASON_RESTORING",
+        "ERROR_REASON_BUCKET_UNAVAILABLE",
+        "ERROR_REASON_BACKUP_DAMAGED"
+      })
+  void clientsRetryWhileEventsOrOffsetsAreInTheBackup(ErrorReason reason) {
+    var why = new FlotillaException(reason, "not now");
+    assertThat(GroupApis.error(why)).isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+    assertThat(KafkaErrors.of(why)).isIn(Errors.LEADER_NOT_AVAILABLE, Errors.KAFKA_STORAGE_ERROR);
   }
 }

@@ -75,6 +75,7 @@ nav:
       - operating/docker.md
       - operating/kubernetes.md
       - operating/cluster.md
+      - operating/backup.md
       - operating/security.md
       - operating/quotas.md
       - operating/sizing.md
@@ -91,6 +92,7 @@ nav:
           - reference/grpc/group_service.md
           - reference/grpc/admin_service.md
           - reference/grpc/cluster_service.md
+          - reference/grpc/backup_service.md
           - reference/grpc/access_service.md
           - reference/grpc/join_service.md
           - reference/grpc/event.md

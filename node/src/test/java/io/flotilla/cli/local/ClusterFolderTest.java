@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.flotilla.cli.error.CliException;
+import io.flotilla.node.config.BackupConfig;
+import io.flotilla.node.config.ConfigLoader;
 import io.flotilla.node.config.FreePorts;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -72,7 +74,9 @@ final class ClusterFolderTest {
           .singleElement()
           .asString()
           .contains(taken + " is taken", "port " + node.kafkaPort());
-      assertThat(folder.configure(node)).content().contains("\"localhost:" + node.kafkaPort());
+      assertThat(folder.configure(node, Map.of()))
+          .content()
+          .contains("\"localhost:" + node.kafkaPort());
       assertThat(ClusterFolder.open(dir).node(1).kafkaPort()).as("tried again").isEqualTo(taken);
     }
   }
@@ -100,7 +104,7 @@ final class ClusterFolderTest {
 
     ClusterFolder five = four.withKafkaPort(0).grown();
     assertThat(KafkaPortOption.servers(five.nodes())).isNull();
-    assertThat(five.configure(five.node(5))).content().doesNotContain("kafka:");
+    assertThat(five.configure(five.node(5), Map.of())).content().doesNotContain("kafka:");
   }
 
   @Test
@@ -116,7 +120,7 @@ final class ClusterFolderTest {
   @Test
   void theConfigurationNamesAllNodes() throws Exception {
     ClusterFolder folder = ClusterFolder.create(dir.resolve("with \"quotes\""), 3, 0);
-    Path config = folder.configure(folder.node(2));
+    Path config = folder.configure(folder.node(2), Map.of());
     JsonNode yaml = new YAMLMapper().readTree(config.toFile());
     assertThat(yaml.at("/node/id").asInt()).isEqualTo(2);
     assertThat(Path.of(yaml.at("/node/dir").asText()))
@@ -125,6 +129,21 @@ final class ClusterFolderTest {
     assertThat(yaml.at("/cluster/nodes/2").asText())
         .isEqualTo("3@127.0.0.1:" + third.grpcPort() + ":" + third.raftPort());
     assertThat(yaml.at("/http/port").asInt()).isEqualTo(folder.node(2).httpPort());
+  }
+
+  @Test
+  void theBackupGoesBesideTheNodesUnlessTheUserHasSetAUrl() throws Exception {
+    ClusterFolder folder = ClusterFolder.create(dir, 1, 0);
+    Map<String, String> own = Map.of("FLOTILLA_BACKUP_URL", "s3://acme/dev");
+
+    BackupConfig beside =
+        ConfigLoader.load(folder.configure(folder.node(1), Map.of()), Map.of()).backup();
+    BackupConfig set = ConfigLoader.load(folder.configure(folder.node(1), own), own).backup();
+
+    assertThat(beside.url()).isEqualTo(dir.resolve("backup").toString());
+    assertThat(beside.autoStart()).isFalse();
+    assertThat(set.url()).isEqualTo("s3://acme/dev");
+    assertThat(set.autoStart()).isTrue();
   }
 
   @Test
@@ -141,10 +160,11 @@ final class ClusterFolderTest {
     ClusterFolder grown = formed.grown();
     assertThat(ClusterFolder.open(dir).nodes()).hasSize(4).isEqualTo(grown.nodes());
     YAMLMapper yaml = new YAMLMapper();
-    assertThat(yaml.readTree(grown.configure(grown.node(4)).toFile()).at("/cluster/join"))
+    assertThat(yaml.readTree(grown.configure(grown.node(4), Map.of()).toFile()).at("/cluster/join"))
         .extracting(JsonNode::asText)
         .containsExactlyElementsOf(formed.nodes().stream().map(NodeAddresses::address).toList());
-    assertThat(yaml.readTree(grown.configure(grown.node(1)).toFile()).at("/cluster/nodes"))
+    assertThat(
+            yaml.readTree(grown.configure(grown.node(1), Map.of()).toFile()).at("/cluster/nodes"))
         .hasSize(3);
 
     assertThat(grown.isRemoved(grown.node(4))).isFalse();

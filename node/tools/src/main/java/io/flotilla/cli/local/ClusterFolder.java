@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
@@ -287,7 +288,7 @@ public final class ClusterFolder {
   }
 
   /** Writes a node's configuration, at each start, and returns its path. */
-  Path configure(NodeAddresses node) throws IOException {
+  Path configure(NodeAddresses node, Map<String, String> environment) throws IOException {
     Files.createDirectories(folder(node));
     boolean founder = founders.contains(node.member());
     String others =
@@ -308,7 +309,7 @@ public final class ClusterFolder {
         raft.port: %d
         raft.stop-wait-max: 3s
         http: {port: %d, console.port: %d}
-        %s%s%s"""
+        %s%s%s%s"""
             .formatted(
                 node.id(),
                 Json.line(data(node).toString()),
@@ -325,8 +326,17 @@ public final class ClusterFolder {
                 isSecured()
                     ? "security.cluster-file: " + Json.line(clusterFile().toString()) + "\n"
                     : "security.mode: none\n",
+                backup(environment),
                 settings));
     return file;
+  }
+
+  /** A folder for {@code backup start}. A URL that the user has set starts the backup by itself. */
+  private String backup(Map<String, String> environment) {
+    return environment.getOrDefault("FLOTILLA_BACKUP_URL", "").isBlank()
+        ? "backup: {url: %s, auto-start: false}\n"
+            .formatted(Json.line(path.resolve("backup").toString()))
+        : "";
   }
 
   /** Removes the folder with everything in it. */

@@ -40,7 +40,7 @@ public final class NodeProcess {
     Ports.requireFree(
         place,
         "end that process; " + cluster.path() + " keeps its ports, another --data has others");
-    Path config = cluster.configure(place);
+    Path config = cluster.configure(place, environment);
     Path log = cluster.log(place);
     ProcessBuilder builder =
         new ProcessBuilder(NodeJvm.command(config, environment))

@@ -60,6 +60,16 @@ storage:
   # Each new pod waits until you let it start. For volumes that were made from snapshots: see the manual.
   manualStart: false
 
+backup:
+  # Where the cluster backs itself up: s3://BUCKET/PREFIX, or a shared folder in extra.mounts. Empty: no backup starts by itself.
+  url: ""
+  # The address of the S3 service, such as https://minio.example.com:9000. Empty: AWS.
+  endpoint: ""
+  # The bucket's region. Empty: that of the pod or machine, or us-east-1 with an endpoint.
+  region: ""
+  # An existing Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Empty: the role of the service account or machine.
+  secret: ""
+
 # Node configuration, as in a node's YAML file: {topics: {retention-time: 3d}}. Keys that the chart sets itself are rejected.
 config: {}
 

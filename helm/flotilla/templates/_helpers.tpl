@@ -196,6 +196,12 @@ all pods, also those that are not ready. There, founders with empty volumes find
     fieldRef:
       fieldPath: {{ printf "metadata.labels['%s']" . | quote }}
 {{- end }}
+{{- range $name, $value := dict "URL" .Values.backup.url "S3_ENDPOINT" .Values.backup.endpoint "S3_REGION" .Values.backup.region }}
+{{- if $value }}
+- name: FLOTILLA_BACKUP_{{ $name }}
+  value: {{ $value | quote }}
+{{- end }}
+{{- end }}
 {{- with .Values.javaOptions }}
 - name: FLOTILLA_JAVA_OPTS
   value: {{ . | quote }}

@@ -100,6 +100,12 @@ spec:
           {{- include "flotilla.container" . | nindent 10 }}
           args: [node]
           env: {{- include "flotilla.env" . | nindent 12 }}
+            {{- if .Values.backup.secret }}
+            {{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}
+            - name: {{ . }}
+              valueFrom: {secretKeyRef: {name: {{ $.Values.backup.secret | quote }}, key: {{ . }}}}
+            {{- end }}
+            {{- end }}
           ports:
             - {name: grpc, containerPort: 9095}
             - {name: http, containerPort: 9096}

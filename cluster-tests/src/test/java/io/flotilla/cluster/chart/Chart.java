@@ -6,8 +6,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.marcnuri.helm.Helm;
 import com.marcnuri.helm.TemplateCommand;
+import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.flotilla.node.config.ConfigLoader;
+import io.flotilla.node.config.NodeConfig;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,6 +21,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
@@ -184,5 +189,20 @@ final class Chart {
     return new ObjectMapper()
         .valueToTree(
             all.stream().filter(one -> one.getKind().equals(kind)).findFirst().orElseThrow());
+  }
+
+  /** A founder's configuration, as the node reads it. */
+  static NodeConfig node(int id, List<HasMetadata> all, Path folder) throws IOException {
+    var pod = only(StatefulSet.class, all).getSpec().getTemplate().getSpec();
+    Map<String, String> environment = new HashMap<>(Map.of("FLOTILLA_NODE_ID", "" + id));
+    pod.getContainers().get(0).getEnv().stream()
+        .filter(variable -> variable.getValue() != null)
+        .forEach(
+            variable ->
+                environment.put(
+                    variable.getName(),
+                    variable.getValue().replace("$(POD_NAME)", "prod-flotilla-" + (id - 1))));
+    String yaml = only(ConfigMap.class, all).getData().get("node.yaml");
+    return ConfigLoader.load(Files.writeString(folder.resolve("node.yaml"), yaml), environment);
   }
 }

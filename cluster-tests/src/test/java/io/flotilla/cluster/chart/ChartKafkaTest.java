@@ -8,7 +8,6 @@ import static io.flotilla.cluster.chart.ValuesTest.refused;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ContainerPort;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Service;
@@ -16,11 +15,9 @@ import io.fabric8.kubernetes.api.model.ServicePort;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicy;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
-import io.flotilla.node.config.ConfigLoader;
 import io.flotilla.node.config.KafkaConfig.Listener;
 import io.flotilla.node.config.NodeConfig;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -56,7 +53,7 @@ class ChartKafkaTest {
   @Test
   void clientsInsideStartAtAServiceThatTheCertificateNames() throws IOException {
     List<HasMetadata> all = render(Map.of("kafka.enabled", "true", "service.type", "LoadBalancer"));
-    NodeConfig node = node(1, all);
+    NodeConfig node = Chart.node(1, all, folder);
     Service service = named(Service.class, "prod-flotilla-kafka", all);
 
     assertThat(node.kafka().listeners(node.self()))
@@ -78,7 +75,7 @@ class ChartKafkaTest {
     List<HasMetadata> all = render(EXTERNAL);
 
     for (int id = 1; id <= 3; id++) {
-      NodeConfig node = node(id, all);
+      NodeConfig node = Chart.node(id, all, folder);
       Service service = named(Service.class, "prod-flotilla-kafka-" + id, all);
       String host = service.getMetadata().getAnnotations().getOrDefault("hostname", "");
       assertThat(node.kafka().listeners(node.self()))
@@ -143,20 +140,5 @@ class ChartKafkaTest {
     return only(NetworkPolicy.class, all).getSpec().getIngress().get(0).getPorts().stream()
         .map(port -> port.getPort().getStrVal())
         .toList();
-  }
-
-  /** A founder's configuration, as the node reads it. */
-  private NodeConfig node(int id, List<HasMetadata> all) throws IOException {
-    var pod = only(StatefulSet.class, all).getSpec().getTemplate().getSpec();
-    Map<String, String> environment = new HashMap<>(Map.of("FLOTILLA_NODE_ID", "" + id));
-    pod.getContainers().get(0).getEnv().stream()
-        .filter(variable -> variable.getValue() != null)
-        .forEach(
-            variable ->
-                environment.put(
-                    variable.getName(),
-                    variable.getValue().replace("$(POD_NAME)", "prod-flotilla-" + (id - 1))));
-    String yaml = only(ConfigMap.class, all).getData().get("node.yaml");
-    return ConfigLoader.load(Files.writeString(folder.resolve("node.yaml"), yaml), environment);
   }
 }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ConfigurationReferenceTest {
 
   private static final Path SOURCES = Path.of("server/src/main/java/io/flotilla/node/config");
-  private static final Pattern READ = Pattern.compile("\\bs\\.(\\w+)\\(\\s*\"([a-z.-]+)\"");
+  private static final Pattern READ = Pattern.compile("\\bs\\.(\\w+)\\(\\s*\"([a-z0-9.-]+)\"");
 
   private static final Pattern RULE =
       Pattern.compile("(\\S+) must (?:be )?(.*?)(?: \\(FLOTILLA_\\w+\\))?");
@@ -50,7 +50,8 @@ class ConfigurationReferenceTest {
           SecurityConfig.class,
           OidcConfig.class,
           TracingConfig.class,
-          KafkaConfig.class);
+          KafkaConfig.class,
+          BackupConfig.class);
 
   private static final String TABLE =
       """

@@ -9,13 +9,13 @@ import java.util.regex.Pattern;
 
 /**
  * Where the backup goes by default, and how this node reaches S3. Keys {@code backup.*}.
- * Credentials are not settings. They come from {@code AWS_ACCESS_KEY_ID} and {@code
- * AWS_SECRET_ACCESS_KEY}, a web identity, the AWS profile files, or the role of the container or
- * machine.
+ * Credentials are not settings, so that they are never printed.
  *
  * @param url The URL that {@code flotilla backup start} uses if it is given none: {@code
- *     s3://BUCKET/PREFIX}, or the absolute path of a folder that all nodes share. Default: empty.
- *     Set it to back up a new cluster from its start.
+ *     s3://BUCKET/PREFIX}, or the absolute path of a folder that all nodes share. Credentials for
+ *     S3 come from {@code AWS_ACCESS_KEY_ID} and {@code AWS_SECRET_ACCESS_KEY}, a web identity, the
+ *     AWS profile files, or the role of the container or machine. Default: empty. Set it to back up
+ *     a new cluster from its start.
  * @param autoStart Whether a cluster that never had a backup starts one at {@code backup.url}.
  *     Default true. Set it to false to wait for {@code flotilla backup start}.
  * @param endpoint The address of the S3 service, such as {@code https://minio.example.com:9000}.
@@ -25,7 +25,7 @@ import java.util.regex.Pattern;
  *     {@code AWS_REGION}, the AWS profile or the machine's region, and us-east-1 with an endpoint.
  *     Set it if the bucket is in another region.
  * @param timeout The longest time for one request to S3, including its retries. Key {@code
- *     backup.s3.timeout}. Default 60 s. Raise it if an upload of 20 MiB takes longer.
+ *     backup.s3.timeout}. Default 1 min. Raise it if an upload of 20 MiB takes longer.
  */
 public record BackupConfig(
     String url, boolean autoStart, String endpoint, String region, Duration timeout) {

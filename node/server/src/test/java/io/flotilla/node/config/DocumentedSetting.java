@@ -29,7 +29,7 @@ record DocumentedSetting(
     RecordComponent component) {
 
   private static final Pattern KEYS = Pattern.compile("\\bKeys \\{@code ([a-z.]+)\\.\\*}");
-  private static final Pattern KEY = Pattern.compile(" ?\\bKey \\{@code ([a-z.-]+)}\\.");
+  private static final Pattern KEY = Pattern.compile(" ?\\bKey \\{@code ([a-z0-9.-]+)}\\.");
   private static final Pattern DEFAULT =
       Pattern.compile("(?s)^(.*?)\\s*\\bDefault(:?) (.+?)\\. ((?:Set|Raise|Lower|Change) .*)$");
   private static final String NO_KEY = "not a key of its own";

@@ -39,6 +39,13 @@
     </dependency>
     <dependency>
       <groupId>io.flotilla</groupId>
+      <artifactId>flotilla-server</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.flotilla</groupId>
       <artifactId>flotilla-proto</artifactId>
       <scope>test</scope>
     </dependency>

@@ -17,6 +17,8 @@
   <!-- Logs the same message for every Raft group every second while a peer is unreachable. -->
   <logger name="org.apache.ratis.grpc.server" level="${FLOTILLA_LOG_RAFT:-ERROR}"/>
   <logger name="io.grpc" level="WARN"/>
+  <!-- At DEBUG, the AWS SDK logs signed requests with their session token. -->
+  <logger name="software.amazon.awssdk" level="WARN"/>
   <!-- FLOTILLA_LOG must not turn the audit log off. -->
   <logger name="flotilla.audit" level="INFO"/>
   <root level="${FLOTILLA_LOG:-INFO}">

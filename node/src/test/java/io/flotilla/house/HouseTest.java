@@ -22,7 +22,7 @@ import com.tngtech.archunit.junit.ArchTests;
  * 2  raft                                 → .election, .disk → .ratis → .interceptor → .group
  * 2  raft and the packages in it          → core, store
  * 1  core.log | core.metadata | core.group → store, batch, model
- * 0  store, model, config, disk, metrics, security, trace, budget, net
+ * 0  store, model, config, disk, metrics, security, trace, budget, net, bucket
  * 0  io.flotilla.task; of the client: batch, certs, retry
  *
  * The Java client: internal → group → read | publish → admin → connection → common
@@ -62,7 +62,7 @@ class HouseTest {
   static final String BATCH = "io.flotilla.batch..";
   static final String MODEL = NODE + ".model..";
   static final String METRICS = NODE + ".metrics..";
-  static final String BASICS = NODE + ".[budget|config|disk|net]..";
+  static final String BASICS = NODE + ".[bucket|budget|config|disk|net]..";
   static final String HTTP = NODE + ".http..";
   static final String TRACE = NODE + ".trace..";
   static final String SECURITY = NODE + ".security..";

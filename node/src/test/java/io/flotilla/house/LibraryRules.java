@@ -48,6 +48,14 @@ final class LibraryRules {
           .dependOnClassesThat(resideInAPackage("com.nimbusds.."));
 
   @ArchTest
+  static final ArchRule onlyBucketsUseTheAwsSdk =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(NODE + ".bucket..")
+          .should()
+          .dependOnClassesThat(resideInAPackage("software.amazon.."));
+
+  @ArchTest
   static final ArchRule onlyGroupsUseRe2 =
       noClasses()
           .that()

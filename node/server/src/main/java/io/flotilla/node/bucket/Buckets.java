@@ -14,6 +14,11 @@ public final class Buckets implements AutoCloseable {
 
   private final BackupConfig config;
 
+  /** Created for the first S3 URL, so that other nodes load no class of the AWS SDK. */
+  private @Nullable S3Connection s3;
+
+  private boolean closed;
+
   public Buckets(BackupConfig config) {
     this.config = config;
   }
@@ -46,12 +51,27 @@ public final class Buckets implements AutoCloseable {
     if (substitute != null) {
       return substitute;
     }
-    if (canonical.startsWith(BackupConfig.S3)) {
-      throw FlotillaException.invalid("this node cannot use S3 at " + config.endpoint());
-    }
-    return new FolderBucket(Path.of(canonical));
+    return canonical.startsWith(BackupConfig.S3)
+        ? new S3Bucket(s3(), canonical)
+        : new FolderBucket(Path.of(canonical));
   }
 
+  private synchronized S3Connection s3() {
+    if (s3 == null) {
+      s3 = new S3Connection(config);
+      if (closed) {
+        s3.close();
+      }
+    }
+    return s3;
+  }
+
+  /** Later requests to S3 fail. Does not wait for those that have begun. */
   @Override
-  public void close() {}
+  public synchronized void close() {
+    closed = true;
+    if (s3 != null) {
+      s3.close();
+    }
+  }
 }

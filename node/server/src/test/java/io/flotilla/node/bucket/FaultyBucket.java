@@ -83,7 +83,7 @@ public final class FaultyBucket implements Bucket, AutoCloseable {
   public void heal() {
     failing.clear();
     unanswered.clear();
-    for (Delay delay : delays) {
+    for (Delay delay : List.copyOf(delays)) {
       delays.remove(delay);
       delay.released().countDown();
     }

@@ -65,6 +65,7 @@ public final class MemoryBucket implements Bucket {
 
   @Override
   public void list(String folder, String after, Predicate<Listed> visitor) {
+    checkFolder(folder);
     String start = after.compareTo(folder) > 0 ? after : folder;
     for (Map.Entry<String, Stored> each : objects.tailMap(start, false).entrySet()) {
       Stored stored = each.getValue();
@@ -77,6 +78,7 @@ public final class MemoryBucket implements Bucket {
 
   @Override
   public List<String> folders(String folder) {
+    checkFolder(folder);
     return objects.tailMap(folder).keySet().stream()
         .takeWhile(name -> name.startsWith(folder))
         .map(name -> name.substring(folder.length()))
@@ -90,6 +92,15 @@ public final class MemoryBucket implements Bucket {
   @Override
   public void delete(List<String> names) {
     names.forEach(name -> objects.remove(checked("delete", name)));
+  }
+
+  private void checkFolder(String folder) {
+    try {
+      BucketRules.checkInterrupt();
+      BucketRules.checkedFolder(folder);
+    } catch (IOException e) {
+      throw BucketRules.unavailable("list", url(), folder, String.valueOf(e.getMessage()));
+    }
   }
 
   private String checked(String verb, String name) {

@@ -1,0 +1,154 @@
+package io.flotilla.node.bucket;
+
+import static io.flotilla.node.bucket.BucketContract.TEXT;
+import static io.flotilla.node.bucket.BucketContract.assertFault;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpHandler;
+import com.sun.net.httpserver.HttpServer;
+import io.flotilla.node.config.BackupConfig;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** S3 services and proxies that misbehave. A small HTTP server plays them. */
+@Tag("long")
+@Timeout(30)
+class S3FaultsTest {
+
+  private HttpServer server;
+  private Buckets buckets = new Buckets(BackupConfig.defaults());
+
+  @BeforeEach
+  void start() throws IOException {
+    server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.start();
+    Minio.OWNER.use();
+  }
+
+  @AfterEach
+  void stop() {
+    buckets.close();
+    server.stop(0);
+    Minio.Keys.forget();
+  }
+
+  private Bucket served(HttpHandler handler) {
+    return served(Duration.ofMinutes(1), handler);
+  }
+
+  private Bucket served(Duration timeout, HttpHandler handler) {
+    server.createContext("/", handler);
+    String endpoint = "http://127.0.0.1:" + server.getAddress().getPort();
+    buckets = new Buckets(new BackupConfig("", false, endpoint, "", timeout));
+    return buckets.open("s3://acme/prod");
+  }
+
+  private static void answer(HttpExchange exchange, int status, String body) throws IOException {
+    exchange.getRequestBody().readAllBytes();
+    exchange.sendResponseHeaders(status, body.isEmpty() ? -1 : body.length());
+    exchange.getResponseBody().write(body.getBytes(UTF_8));
+    exchange.close();
+  }
+
+  @Test
+  void aStalledRequestEndsAtTheTimeout() {
+    Bucket bucket =
+        served(
+            Duration.ofSeconds(1),
+            exchange -> {
+              if (exchange.getRequestURI().getPath().endsWith("half")) {
+                exchange.sendResponseHeaders(200, 10);
+                exchange.getResponseBody().write(new byte[5]);
+                exchange.getResponseBody().flush();
+              }
+            });
+
+    assertFault(() -> bucket.get("silent")).contains("did not answer", "backup.s3.timeout");
+    assertFault(() -> bucket.get("half")).contains("did not answer");
+    assertFault(() -> bucket.put("unread", ByteString.copyFrom(new byte[20 << 20])))
+        .contains("did not answer");
+  }
+
+  @Test
+  void anInterruptEndsAStalledRequest() {
+    Thread caller = Thread.currentThread();
+    Bucket bucket = served(exchange -> caller.interrupt());
+
+    assertFault(() -> bucket.get("a")).contains("interrupted");
+    assertThat(Thread.interrupted()).isTrue();
+  }
+
+  @Test
+  void aDownloadThatEndsEarlyIsRepeatedAndNeverReturned() {
+    AtomicInteger cuts = new AtomicInteger(1);
+    Bucket bucket =
+        served(
+            exchange -> {
+              exchange.sendResponseHeaders(200, 10);
+              TEXT.substring(cuts.getAndDecrement() > 0 ? 5 : 0)
+                  .writeTo(exchange.getResponseBody());
+              exchange.getResponseBody().flush();
+              exchange.getResponseBody().close();
+            });
+
+    assertThat(bucket.get("a")).isEqualTo(TEXT);
+    cuts.set(100);
+    assertFault(() -> bucket.get("a")).contains("ended early");
+  }
+
+  @Test
+  void theNotFoundPageOfAProxyIsNoMissingObject() {
+    Bucket bucket = served(exchange -> answer(exchange, 404, "<html>Not Found</html>"));
+
+    BucketContract.assertAllFail(bucket, "404", "backup.s3.endpoint");
+  }
+
+  @Test
+  void aWebPageIsNeitherARangeNorAnEmptyListing() {
+    Bucket bucket = served(exchange -> answer(exchange, 200, "<html>Welcome</html>"));
+
+    assertFault(() -> bucket.get("a", 5, 5)).contains("not the range");
+    assertFault(() -> bucket.folders("")).contains("not an S3 listing");
+  }
+
+  @Test
+  void aRedirectNamesTheRightRegion() {
+    Bucket bucket =
+        served(
+            exchange -> {
+              exchange.getResponseHeaders().add("x-amz-bucket-region", "eu-north-1");
+              answer(exchange, 301, "<Error><Code>PermanentRedirect</Code></Error>");
+            });
+
+    assertFault(() -> bucket.get("a")).contains("set backup.s3.region to eu-north-1");
+  }
+
+  @Test
+  void uploadsAndDeletionsCarryTheChecksumThatAllServicesKnow() {
+    List<String> checksums = new CopyOnWriteArrayList<>();
+    Bucket bucket =
+        served(
+            exchange -> {
+              checksums.add(exchange.getRequestHeaders().getFirst("Content-MD5"));
+              answer(exchange, 200, "");
+            });
+
+    bucket.put("a", TEXT);
+    bucket.delete(List.of("a"));
+
+    assertThat(checksums).hasSize(2).doesNotContainNull().startsWith("eB5eJF1ptWaXm4bijSPyxw==");
+  }
+}

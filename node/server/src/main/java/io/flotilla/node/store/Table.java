@@ -22,7 +22,10 @@ public enum Table {
   TIMES,
   /** Place (8), first offset of a batch about every MiB (8) → LogMark. */
   MARKS,
-  /** Place (8) → HistoryList (core.log.Histories). */
+  /**
+   * Place (8) → HistoryList (core.log.Histories). And place (8), first offset (8) → Segment
+   * (core.log.SegmentRows): an older version could not open a store with another table.
+   */
   HISTORIES,
   /** Place (8), producer id (8) → ProducerState. */
   PRODUCERS,

@@ -16,6 +16,7 @@ import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.state.v1.BackupState;
 import io.flotilla.proto.state.v1.JoinTokenSet;
 import io.flotilla.proto.state.v1.RaftGroupMove;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
@@ -96,7 +97,8 @@ class MovePlanTest {
             0,
             0,
             List.of(),
-            ProducerImage.EMPTY);
+            ProducerImage.EMPTY,
+            BackupState.getDefaultInstance());
     return new MovePlan(image, states, PartitionConfig.defaults(), uses);
   }
 

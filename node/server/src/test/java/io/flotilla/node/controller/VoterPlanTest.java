@@ -6,6 +6,7 @@ import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.ProducerImage;
+import io.flotilla.proto.state.v1.BackupState;
 import io.flotilla.proto.state.v1.JoinTokenSet;
 import java.time.Duration;
 import java.util.HashMap;
@@ -75,7 +76,8 @@ class VoterPlanTest {
         0,
         0,
         List.of(),
-        ProducerImage.EMPTY);
+        ProducerImage.EMPTY,
+        BackupState.getDefaultInstance());
   }
 
   @Test

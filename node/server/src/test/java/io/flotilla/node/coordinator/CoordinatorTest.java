@@ -15,6 +15,7 @@ import io.flotilla.proto.internal.v1.OpenSessionResponse;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.internal.v1.SessionJoin;
 import io.flotilla.proto.internal.v1.SessionPartition;
+import io.flotilla.proto.state.v1.BackupState;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.CoordinatorCommand;
@@ -281,7 +282,8 @@ class CoordinatorTest {
         recoveries,
         0,
         List.of(),
-        ProducerImage.EMPTY);
+        ProducerImage.EMPTY,
+        BackupState.getDefaultInstance());
   }
 
   private Stream joins(String member) {

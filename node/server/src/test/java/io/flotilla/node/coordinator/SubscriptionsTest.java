@@ -59,7 +59,8 @@ class SubscriptionsTest {
             recoveries,
             0,
             List.of(),
-            none.producers());
+            none.producers(),
+            none.backup());
     return subscriptions.topics(image, List.of("log-*")).stream().map(GroupTopic::getName).toList();
   }
 }

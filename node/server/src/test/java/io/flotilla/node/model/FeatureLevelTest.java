@@ -38,6 +38,14 @@ class FeatureLevelTest {
           Map.entry("RegisterNode.kafka_endpoints", 3),
           Map.entry("AccessToken.scram_sha256", 3),
           Map.entry("AccessToken.scram_sha512", 3),
+          Map.entry("MetadataCommand.alter_backup", 3),
+          Map.entry("MetadataCommand.alter_restore", 3),
+          Map.entry("CreateTopic.restoring", 3),
+          Map.entry("CreateTopic.earlier_partition_counts", 3),
+          Map.entry("AlterTopic.restore", 3),
+          Map.entry("AccessState.restored", 3),
+          Map.entry("StoredTopicSettings.backup", 3),
+          Map.entry("StoredTopicSettings.retention_paused", 3),
           Map.entry("StoredTopicSettings.compress", 3),
           Map.entry("StoredTopicSettings.message_bytes_max", 3),
           Map.entry("StoredTopicSettings.kafka_settings", 3));
@@ -93,8 +101,8 @@ class FeatureLevelTest {
 
   /**
    * The metadata leader checks the level, as do CoordinatorSet and LeaderOffsetCalls. BatchAppend
-   * checks only Kafka's batches. If you give a level to another field of a partition's commands,
-   * check it where the command is proposed.
+   * checks only Kafka's batches. The backup's commands follow one of the metadata. If you give a
+   * level to another field of a partition's commands, check it where the command is proposed.
    */
   @Test
   void fieldsOfLaterLevelsExistOnlyWhereTheLevelIsChecked() {
@@ -103,7 +111,15 @@ class FeatureLevelTest {
     assertThat(levels(RaftGroupCommand.getDescriptor(), new HashSet<>()))
         .containsOnlyKeys(
             Sets.union(
-                Set.of("AppendBatch.known_producer_only"),
+                Set.of(
+                    "AppendBatch.known_producer_only",
+                    "PartitionCommand.begin_backup",
+                    "PartitionCommand.add_segment",
+                    "PartitionCommand.end_backup",
+                    "PartitionCommand.import_batches",
+                    "PartitionCommand.import_offsets",
+                    "OffsetState.no_offset",
+                    "OffsetState.kafka"),
                 Sets.union(
                     levels(OffsetCommand.getDescriptor(), new HashSet<>()).keySet(),
                     levels(ConsumerGroupCommand.getDescriptor(), new HashSet<>()).keySet())));

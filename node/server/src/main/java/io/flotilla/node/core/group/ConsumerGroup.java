@@ -37,7 +37,7 @@ final class ConsumerGroup {
   final SortedMap<Integer, GroupTopic> topics = new TreeMap<>();
 
   /** Topics that the group no longer reads. Partitions added to them are still discovered. */
-  private final SortedMap<Integer, GroupTopic> left = new TreeMap<>();
+  final SortedMap<Integer, GroupTopic> left = new TreeMap<>();
 
   /** Whether the generation must increase, to fence commits from previous owners. */
   boolean fenceDue;

@@ -117,7 +117,7 @@ public final class ConsumerGroupMachine implements StateMachine {
     }
   }
 
-  private static <T> T parse(Parser<T> parser, byte[] row) {
+  static <T> T parse(Parser<T> parser, byte[] row) {
     try {
       return parser.parseFrom(row);
     } catch (InvalidProtocolBufferException e) {
@@ -238,6 +238,12 @@ public final class ConsumerGroupMachine implements StateMachine {
         new KafkaCommands(group, groups, memory).apply(command, timeMs);
         groups.put(name, group);
       }
+      case IMPORT_GROUP -> {
+        ConsumerGroup group = existingOrNew(command, timeMs);
+        SavedGroups.restore(
+            command.getImportGroup(), group, !groups.containsKey(name), memory, timeMs);
+        groups.put(name, group);
+      }
       case FENCE -> {
         ConsumerGroup group = existing(name);
         group.requireEmpty();
@@ -314,6 +320,7 @@ public final class ConsumerGroupMachine implements StateMachine {
       case JOIN -> command.getJoin().getOwner();
       case NOTE_TOPICS -> command.getNoteTopics().getOwner();
       case COMPLETE_ROUND -> command.getOwner();
+      case IMPORT_GROUP -> command.getImportGroup().getOwner();
       default -> command.getOpen().getOwner();
     };
   }

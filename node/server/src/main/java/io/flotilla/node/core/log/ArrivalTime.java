@@ -1,6 +1,7 @@
 package io.flotilla.node.core.log;
 
 import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.SavedLog;
 
 /**
  * Corrects append times that a leader recorded while its clock was ahead. They are capped at the
@@ -15,5 +16,20 @@ public final class ArrivalTime {
     return offset < state.getClockAheadBelowOffset()
         ? Math.min(appendTimeMs, state.getClockAheadUntilUnixMs())
         : appendTimeMs;
+  }
+
+  /** Resets the last append time, which is in the future. */
+  static PartitionState.Builder takeBack(long nowMs, PartitionState state) {
+    return state.toBuilder()
+        .setLastAppendTimeUnixMs(nowMs)
+        .setClockAheadBelowOffset(state.getNextOffset())
+        .setClockAheadUntilUnixMs(nowMs);
+  }
+
+  /** Takes over the correction of a log in a backup. */
+  static PartitionState.Builder restore(SavedLog source, PartitionState state) {
+    return state.toBuilder()
+        .setClockAheadBelowOffset(source.getClockAheadBelowOffset())
+        .setClockAheadUntilUnixMs(source.getClockAheadUntilUnixMs());
   }
 }

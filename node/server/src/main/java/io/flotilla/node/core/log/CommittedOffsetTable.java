@@ -7,12 +7,15 @@ import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.CommitOffset;
 import io.flotilla.proto.state.v1.CommitOrder;
+import io.flotilla.proto.state.v1.ImportOffsets;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetMark;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.SavedOffset;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -78,6 +81,43 @@ final class CommittedOffsetTable {
       case ACTION_NOT_SET ->
           throw new IllegalStateException("a committed offset's command is of a newer version");
     };
+  }
+
+  boolean isEmpty() {
+    return rows == 0;
+  }
+
+  /** Replaces the rows of a range of names by restored ones. */
+  ErrorReason replace(ImportOffsets command, long timeMs, WriteBatch batch) {
+    byte[] from = OffsetRows.key(place, command.getAfterGroup() + "\0");
+    byte[] to =
+        command.getLastGroup().isEmpty()
+            ? place.to()
+            : OffsetRows.key(place, command.getLastGroup() + "\0");
+    byte[] before = OffsetRows.key(place, command.getAfterGroup());
+    for (SavedOffset saved : command.getOffsetsList()) {
+      byte[] key = OffsetRows.key(place, saved.getGroup());
+      if (Arrays.compareUnsigned(key, before) <= 0
+          || Arrays.compareUnsigned(key, to) >= 0
+          || saved.getGroupBytes().size() > NAME_BYTES_MAX
+          || saved.getState().getOffset() < 0) {
+        return ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
+      }
+      before = key;
+    }
+    try (View.Cursor old = batch.scan(Table.COMMITTED_OFFSETS, from, to)) {
+      while (old.next()) {
+        count(OffsetRows.parse(place.partition(), old.value()), -1);
+        batch.delete(Table.COMMITTED_OFFSETS, old.key());
+      }
+    }
+    for (SavedOffset saved : command.getOffsetsList()) {
+      OffsetState row = saved.getState().toBuilder().setCommittedUnixMs(timeMs).build();
+      count(row, 1);
+      batch.put(
+          Table.COMMITTED_OFFSETS, OffsetRows.key(place, saved.getGroup()), row.toByteArray());
+    }
+    return ErrorReason.ERROR_REASON_UNSPECIFIED;
   }
 
   /** A higher generation from a client would fence all later members. */

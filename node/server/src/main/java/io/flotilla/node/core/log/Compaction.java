@@ -180,7 +180,7 @@ final class Compaction {
     byte[] to = Keys.of(place.number(), command.getTimeUnixMs() + 1);
     int left = TOMBSTONES_A_STEP;
     try (View.Cursor rows = batch.scan(Table.TOMBSTONES, from, to)) {
-      while (rows.next()) {
+      while (rows.next() && mayExpire(log, rows.key())) {
         if (left-- == 0) {
           return false;
         }
@@ -194,6 +194,17 @@ final class Compaction {
       }
     }
     return true;
+  }
+
+  /**
+   * While the backup runs, a tombstone expires only once a segment has it. Otherwise a restore
+   * would bring back the value that an older segment has.
+   *
+   * @param row its key in table TOMBSTONES
+   */
+  static boolean mayExpire(PartitionState log, byte[] row) {
+    long saved = Math.max(log.getBackup().getSavedOffset(), log.getLogStartOffset());
+    return !log.getBackup().hasCycle() || Keys.number(row, 2) < saved;
   }
 
   private boolean sweep() {

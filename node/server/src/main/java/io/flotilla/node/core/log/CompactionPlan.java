@@ -93,7 +93,8 @@ public record CompactionPlan(long upTo, boolean due) {
     byte[] from = Keys.of(place.number());
     byte[] to = Keys.of(place.number(), Math.max(0, nowMs) + 1);
     try (View.Cursor expired = view.scan(Table.TOMBSTONES, from, to)) {
-      return state.getCompaction().getSupersededEvents() > 0 || expired.next();
+      return state.getCompaction().getSupersededEvents() > 0
+          || (expired.next() && Compaction.mayExpire(state, expired.key()));
     }
   }
 }

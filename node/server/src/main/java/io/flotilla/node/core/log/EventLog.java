@@ -1,6 +1,7 @@
 package io.flotilla.node.core.log;
 
 import io.flotilla.batch.BatchLimits;
+import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Store;
@@ -12,13 +13,15 @@ import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.CommitOffset;
 import io.flotilla.proto.state.v1.Compact;
 import io.flotilla.proto.state.v1.HistoryList;
-import io.flotilla.proto.state.v1.LogMark;
+import io.flotilla.proto.state.v1.ImportBatches;
+import io.flotilla.proto.state.v1.ImportOffsets;
 import io.flotilla.proto.state.v1.OffsetCommand;
+import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.ProducerState;
+import io.flotilla.proto.state.v1.SavedLog;
 import io.flotilla.proto.state.v1.Trim;
 import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.ArrayList;
 import java.util.List;
@@ -87,7 +90,7 @@ final class EventLog {
    */
   AppendOutcome append(
       long commandTimeMs, long leaderHistory, AppendBatch append, WriteBatch batch) {
-    if (!isWellFormed(append)) {
+    if (!BatchChecks.isWellFormed(append)) {
       return AppendOutcome.newBuilder().setError(ErrorReason.ERROR_REASON_INVALID_ARGUMENT).build();
     }
     long timeMs = Math.max(commandTimeMs, state.getLastAppendTimeUnixMs());
@@ -101,11 +104,22 @@ final class EventLog {
       return response;
     }
     long firstOffset = state.getNextOffset();
+    endImport(batch);
     if (leaderHistory != history) {
       historyList = histories().begin(leaderHistory, place, batch);
       history = leaderHistory;
     }
-    write(append, timeMs, logTimeMs, batch);
+    StoredBatch stored =
+        StoredBatch.newBuilder()
+            .setBaseOffset(firstOffset)
+            .setHistory(history)
+            .setAppendTimeUnixMs(timeMs)
+            .setBatch(append.getBatch())
+            .setProducerId(append.getProducerId())
+            .setProducerEpoch(append.getProducerEpoch())
+            .setFirstSequence(append.getFirstSequence())
+            .build();
+    write(stored, logTimeMs, batch);
     if (append.getProducerId() != 0 && append.getFirstSequence() != Sequences.NONE) {
       ProducerState now = Sequences.after(known, append, firstOffset, timeMs, logTimeMs);
       producers.put(append.getProducerId(), now, batch);
@@ -126,8 +140,88 @@ final class EventLog {
     AppendOutcome outcome = committedOffsets.apply(command, timeMs, state, batch);
     if (outcome.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED) {
       ensureStateRow(batch);
+      if (!command.hasDelete()) {
+        endImport(batch);
+      }
     }
     return outcome;
+  }
+
+  /** Applies a command that lists segments, or begins or ends the backup. */
+  AppendOutcome backup(PartitionCommand command, WriteBatch batch) {
+    SegmentChanges changes = new SegmentChanges(place, state, batch);
+    ErrorReason error = changes.apply(command);
+    if (error == ErrorReason.ERROR_REASON_UNSPECIFIED) {
+      put(changes.state().toBuilder(), batch);
+    }
+    return AppendOutcome.newBuilder().setError(error).build();
+  }
+
+  /** Adds batches of a backup, with their offsets and times. */
+  AppendOutcome importBatches(ImportBatches command, WriteBatch batch) {
+    ErrorReason error =
+        mayImport()
+            ? BatchChecks.check(command, histories())
+            : ErrorReason.ERROR_REASON_POLICY_VIOLATION;
+    if (error == ErrorReason.ERROR_REASON_UNSPECIFIED) {
+      SavedLog source = command.getSource();
+      put(state.toBuilder().setImporting(true), batch);
+      if (source.hasHistories()) {
+        historyList = Histories.put(source.getHistories(), place, batch);
+        put(ArrivalTime.restore(source, state), batch);
+      }
+      for (StoredBatch events : command.getBatchesList()) {
+        if (events.getBaseOffset() >= state.getNextOffset()) {
+          skipTo(events.getBaseOffset(), source.getLogStartOffset(), batch);
+          write(events, state.getLogTimeMs(), batch);
+        }
+      }
+      skipTo(command.getEndOffset(), source.getLogStartOffset(), batch);
+      trimTo(Math.min(source.getLogStartOffset(), state.getNextOffset()), batch);
+    }
+    return AppendOutcome.newBuilder().setError(error).setNextOffset(state.getNextOffset()).build();
+  }
+
+  /** Moves the end over offsets that the source has trimmed, or has no events for. */
+  private void skipTo(long offset, long sourceStart, WriteBatch batch) {
+    long end = state.getNextOffset();
+    if (offset > end && offset > sourceStart) {
+      put(state.toBuilder().setNextOffset(offset).setGapsBelowOffset(offset), batch);
+    } else if (offset > end) {
+      trimTo(end, batch);
+      TimeBlocks.trimmed(place, end, offset, batch);
+      put(state.toBuilder().setLogStartOffset(offset).setNextOffset(offset), batch);
+    }
+  }
+
+  /** Sets committed offsets of a backup. */
+  AppendOutcome importOffsets(long commandTimeMs, ImportOffsets command, WriteBatch batch) {
+    ErrorReason error =
+        mayImport()
+            ? committedOffsets.replace(command, commandTimeMs, batch)
+            : ErrorReason.ERROR_REASON_POLICY_VIOLATION;
+    if (error == ErrorReason.ERROR_REASON_UNSPECIFIED) {
+      put(state.toBuilder().setImporting(true), batch);
+    }
+    return AppendOutcome.newBuilder().setError(error).build();
+  }
+
+  private boolean mayImport() {
+    return state.getImporting() || (state.getNextOffset() == 0 && committedOffsets.isEmpty());
+  }
+
+  /** A client writes, so an import that is late must change nothing. */
+  private void endImport(WriteBatch batch) {
+    if (state.getImporting()) {
+      historyList = Histories.put(histories().begun(), place, batch);
+      history = histories().before(state.getNextOffset());
+      put(state.toBuilder().clearImporting(), batch);
+    }
+  }
+
+  private void put(PartitionState.Builder next, WriteBatch batch) {
+    state = next.build();
+    batch.put(Table.PARTITIONS, Keys.of(place.number()), state.toByteArray());
   }
 
   /** A partition's rows are found through this row, which an empty log may not have yet. */
@@ -150,55 +244,30 @@ final class EventLog {
     }
     Compaction step = new Compaction(place, state, command, batch);
     boolean more = step.run(Math.min(command.getUpToOffset(), state.getNextOffset()));
-    state =
-        state.toBuilder()
-            .setCompaction(step.state())
-            .setStoredBytes(state.getStoredBytes() - step.bytesFreed())
-            .build();
+    long storedBytes = state.getStoredBytes() - step.bytesFreed();
+    put(state.toBuilder().setCompaction(step.state()).setStoredBytes(storedBytes), batch);
     spent.accept(step.spentBytes());
     bytesToReclaim += step.bytesFreed();
     reclaimTo = step.state().getIndexedOffset();
-    batch.put(Table.PARTITIONS, Keys.of(place.number()), state.toByteArray());
     return AppendOutcome.newBuilder().setMore(more).build();
   }
 
-  /** The leader has validated the batch. This checks only what the log itself relies on. */
-  private static boolean isWellFormed(AppendBatch append) {
-    EventBatch batch = append.getBatch();
-    return batch.getEventCount() > 0
-        && batch.getMaxTimestampUnixMs() >= 0
-        && batch.getMaxTimestampUnixMs() <= BatchLimits.TIMESTAMP_MS_MAX
-        && append.getProducerId() >= 0
-        && append.getProducerEpoch() >= 0
-        && append.getFirstSequence() >= Sequences.NONE;
-  }
-
-  private void write(AppendBatch append, long timeMs, long logTimeMs, WriteBatch batch) {
-    long firstOffset = state.getNextOffset();
+  private void write(StoredBatch events, long logTimeMs, WriteBatch batch) {
+    long firstOffset = events.getBaseOffset();
+    long timeMs = events.getAppendTimeUnixMs();
     long id = place.number();
-    byte[] stored =
-        BatchRows.encode(
-            place.partition(),
-            StoredBatch.newBuilder()
-                .setBaseOffset(firstOffset)
-                .setHistory(history)
-                .setAppendTimeUnixMs(timeMs)
-                .setBatch(append.getBatch())
-                .setProducerId(append.getProducerId())
-                .setProducerEpoch(append.getProducerEpoch())
-                .setFirstSequence(append.getFirstSequence())
-                .build());
+    byte[] stored = BatchRows.encode(place.partition(), events);
     batch.put(Table.EVENTS, Keys.of(id, firstOffset), stored);
-    if (!state.hasCompaction()) {
+    if (!state.hasCompaction() && !state.getImporting()) {
       appended.add(stored);
     }
-    long maxTimestamp = append.getBatch().getMaxTimestampUnixMs();
+    long maxTimestamp = events.getBatch().getMaxTimestampUnixMs();
     // The time index caps the producer's timestamp at the append time.
     times.appended(firstOffset, Math.min(maxTimestamp, timeMs), batch);
-    mark(batch);
+    state = new LogMarks(place, batch).beforeAppend(state);
     state =
         state.toBuilder()
-            .setNextOffset(firstOffset + append.getBatch().getEventCount())
+            .setNextOffset(BatchOffsets.next(events))
             .setMaxTimestampUnixMs(Math.max(maxTimestamp, state.getMaxTimestampUnixMs()))
             .setLastAppendTimeUnixMs(timeMs)
             .setLogTimeMs(logTimeMs)
@@ -230,21 +299,6 @@ final class EventLog {
     }
   }
 
-  /** Writes a mark for the next batch, if enough bytes were appended since the last mark. */
-  private void mark(WriteBatch batch) {
-    boolean first = state.getStoredBytes() == 0;
-    if (!first && state.getAppendedBytes() - state.getMarkedBytes() < MARK_BYTES) {
-      return;
-    }
-    LogMark mark =
-        LogMark.newBuilder()
-            .setAppendedBytes(state.getAppendedBytes())
-            .setAppendTimeUnixMs(state.getLastAppendTimeUnixMs())
-            .build();
-    batch.put(Table.MARKS, Keys.of(place.number(), state.getNextOffset()), mark.toByteArray());
-    state = state.toBuilder().setMarkedBytes(state.getAppendedBytes()).build();
-  }
-
   /**
    * Advances the log start, and deletes the batches that are entirely below it. The batch that
    * contains the log start is kept. Also resets the last append time if it is in the future.
@@ -252,23 +306,22 @@ final class EventLog {
   AppendOutcome trim(Trim command, WriteBatch batch) {
     long upTo = command.getUpToOffset();
     if (command.getTimeUnixMs() > 0 && state.getLastAppendTimeUnixMs() > command.getTimeUnixMs()) {
-      state =
-          state.toBuilder()
-              .setLastAppendTimeUnixMs(command.getTimeUnixMs())
-              .setClockAheadBelowOffset(state.getNextOffset())
-              .setClockAheadUntilUnixMs(command.getTimeUnixMs())
-              .build();
-      batch.put(Table.PARTITIONS, Keys.of(place.number()), state.toByteArray());
+      put(ArrivalTime.takeBack(command.getTimeUnixMs(), state), batch);
     }
     AppendOutcome.Builder response = AppendOutcome.newBuilder();
     if (upTo < 0 || upTo > state.getNextOffset()) {
       response.setError(ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE);
-    } else if (upTo > state.getLogStartOffset()) {
-      long before = state.getStoredBytes();
-      state = new LogPrefix(place, state, batch).remove(upTo);
-      bytesToReclaim += before - state.getStoredBytes();
-      batch.put(Table.PARTITIONS, Keys.of(place.number()), state.toByteArray());
+    } else {
+      trimTo(upTo, batch);
     }
     return response.setLogStartOffset(state.getLogStartOffset()).build();
+  }
+
+  private void trimTo(long offset, WriteBatch batch) {
+    if (offset > state.getLogStartOffset()) {
+      long before = state.getStoredBytes();
+      put(new LogPrefix(place, state, batch).remove(offset).toBuilder(), batch);
+      bytesToReclaim += before - state.getStoredBytes();
+    }
   }
 }

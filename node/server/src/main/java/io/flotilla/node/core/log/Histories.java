@@ -47,8 +47,21 @@ public record Histories(PartitionId partition, HistoryList list, long end) {
             .addHistories(history)
             .addFirstOffsets(end)
             .build();
-    batch.put(Table.HISTORIES, place.from(), next.toByteArray());
-    return next;
+    return put(next, place, batch);
+  }
+
+  static HistoryList put(HistoryList list, KeyPrefix place, WriteBatch batch) {
+    batch.put(Table.HISTORIES, place.from(), list.toByteArray());
+    return list;
+  }
+
+  /** The list without the histories that begin at the end or later. */
+  public HistoryList begun() {
+    int count = (int) list.getFirstOffsetsList().stream().filter(first -> first < end).count();
+    return HistoryList.newBuilder()
+        .addAllHistories(list.getHistoriesList().subList(0, count))
+        .addAllFirstOffsets(list.getFirstOffsetsList().subList(0, count))
+        .build();
   }
 
   /** The history of the event before an offset; 0 if there is no such event, or it is too old. */

@@ -7,6 +7,7 @@ import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.CompactionState;
 import io.flotilla.proto.state.v1.LogMark;
+import io.flotilla.proto.state.v1.PartitionState;
 
 /**
  * Updates a log's marks: index rows, about one per MiB, with byte counts and an append time.
@@ -21,6 +22,21 @@ record LogMarks(KeyPrefix place, WriteBatch batch) {
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("a mark of " + place.partition() + " cannot be read", e);
     }
+  }
+
+  /** Writes a mark for the next batch, if enough bytes were appended since the last mark. */
+  PartitionState beforeAppend(PartitionState state) {
+    boolean first = state.getStoredBytes() == 0;
+    if (!first && state.getAppendedBytes() - state.getMarkedBytes() < EventLog.MARK_BYTES) {
+      return state;
+    }
+    LogMark mark =
+        LogMark.newBuilder()
+            .setAppendedBytes(state.getAppendedBytes())
+            .setAppendTimeUnixMs(state.getLastAppendTimeUnixMs())
+            .build();
+    batch.put(Table.MARKS, Keys.of(place.number(), state.getNextOffset()), mark.toByteArray());
+    return state.toBuilder().setMarkedBytes(state.getAppendedBytes()).build();
   }
 
   /** Records the bytes that compaction freed in a batch. */

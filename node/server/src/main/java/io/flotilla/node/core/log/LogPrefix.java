@@ -40,7 +40,13 @@ record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
     batch.deleteRange(Table.MARKS, Keys.of(id, firstMark), Keys.of(id, to));
     TimeBlocks.trimmed(place, from, to, batch);
     PartitionState.Builder after = state.toBuilder().setLogStartOffset(upTo).setStoredBytes(stored);
-    return state.hasCompaction() ? after.setCompaction(compaction).build() : after.build();
+    SegmentChanges segments =
+        new SegmentChanges(
+            place,
+            (state.hasCompaction() ? after.setCompaction(compaction) : after).build(),
+            batch);
+    segments.trimmed(state.getLogStartOffset());
+    return segments.state();
   }
 
   /**

@@ -89,7 +89,21 @@ public final class LogReader {
     if (offset < now.getLogStartOffset()) {
       throw histories().outOfRange(offset, now.getLogStartOffset(), now.getNextOffset());
     }
-    return offset < now.getNextOffset() ? now.getCompaction().getIndexedOffset() : Long.MAX_VALUE;
+    return offset < now.getNextOffset() ? gapsBelow(now) : Long.MAX_VALUE;
+  }
+
+  private static long gapsBelow(PartitionState state) {
+    return Math.max(state.getCompaction().getIndexedOffset(), state.getGapsBelowOffset());
+  }
+
+  /** The start of the batch that contains the log start. */
+  public long firstKept() {
+    return LogPrefix.firstKept(view, place, state().getLogStartOffset());
+  }
+
+  /** The segments that the backup has of this log. */
+  public SegmentRows segments() {
+    return new SegmentRows(view, place);
   }
 
   /**
@@ -102,8 +116,7 @@ public final class LogReader {
    */
   public LogDigest digest(long from, long to, long maxBytes, HeapCharge heap) {
     LogDigest digest =
-        new LogDigester(view, place, state().getCompaction().getIndexedOffset(), heap)
-            .digest(from, to, maxBytes);
+        new LogDigester(view, place, gapsBelow(state()), heap).digest(from, to, maxBytes);
     if (!digest.corrupt().isEmpty()) {
       var unused = mayLackBelow(from);
     }

@@ -1,7 +1,5 @@
 package io.flotilla.node.core.log;
 
-import static java.util.Objects.requireNonNull;
-
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.model.PartitionId;
@@ -13,7 +11,9 @@ import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.RaftGroupCommand;
 import io.flotilla.proto.types.v1.StoredBatch;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 
@@ -50,13 +50,19 @@ public final class LogReplay {
       log.append(entry.getTimeUnixMs(), entry.getHistory(), command.getAppend(), rows);
     } else if (command.hasTrim()) { // It may also correct the append time.
       log.trim(command.getTrim().toBuilder().clearUpToOffset().build(), rows);
+    } else if (command.hasImportBatches()) {
+      log.importBatches(command.getImportBatches(), rows);
     }
-    if (log.state().getNextOffset() > offset) {
-      byte[] key = Keys.of(KeyPrefix.of(rows, partition).number(), offset);
-      byte[] row = requireNonNull(rows.get(Table.EVENTS, key));
-      appended.accept(partition, BatchRows.decode(partition, row));
-      rows.delete(Table.EVENTS, key);
-      log.takeAppended();
+    long id = KeyPrefix.of(rows, partition).number();
+    long end = log.state().getNextOffset();
+    List<byte[]> keys = new ArrayList<>();
+    try (View.Cursor added = rows.scan(Table.EVENTS, Keys.of(id, offset), Keys.of(id, end))) {
+      while (added.next()) {
+        appended.accept(partition, BatchRows.decode(partition, added.value()));
+        keys.add(added.key());
+      }
     }
+    keys.forEach(key -> rows.delete(Table.EVENTS, key));
+    log.takeAppended();
   }
 }

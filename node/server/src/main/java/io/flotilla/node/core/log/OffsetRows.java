@@ -4,7 +4,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
+import io.flotilla.proto.state.v1.ImportOffsets;
 import io.flotilla.proto.state.v1.OffsetState;
+import io.flotilla.proto.state.v1.SavedOffset;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.TreeMap;
@@ -46,7 +48,40 @@ public final class OffsetRows {
     return all;
   }
 
-  private static OffsetState parse(PartitionId partition, byte[] row) {
+  /**
+   * The next rows of a partition as the backup keeps them: without what belongs to this cluster, or
+   * changes without a new offset.
+   *
+   * @param after the last name of the previous page; empty = the first page
+   */
+  public static ImportOffsets page(View view, PartitionId partition, String after, int bytesMax) {
+    KeyPrefix place = KeyPrefix.of(view, partition);
+    ImportOffsets.Builder page = ImportOffsets.newBuilder().setAfterGroup(after);
+    int bytes = 0;
+    try (View.Cursor rows =
+        view.scan(Table.COMMITTED_OFFSETS, key(place, after + "\0"), place.to())) {
+      while (bytes < bytesMax && rows.next()) {
+        OffsetState row = parse(partition, rows.value());
+        OffsetState.Builder kept =
+            OffsetState.newBuilder()
+                .setOffset(row.getOffset())
+                .setGeneration(row.getGeneration())
+                .setUncommitted(row.getUncommitted())
+                .setNoOffset(row.getNoOffset())
+                .setOwner(row.getOwner());
+        if (row.hasKafka()) {
+          kept.setKafka(row.getKafka().toBuilder().setLeaderEpoch(-1));
+        }
+        SavedOffset saved =
+            SavedOffset.newBuilder().setGroup(group(rows.key())).setState(kept).build();
+        bytes += saved.getSerializedSize();
+        page.addOffsets(saved).setLastGroup(bytes < bytesMax ? "" : saved.getGroup());
+      }
+    }
+    return page.build();
+  }
+
+  static OffsetState parse(PartitionId partition, byte[] row) {
     try {
       return OffsetState.parseFrom(row);
     } catch (InvalidProtocolBufferException e) {

@@ -133,6 +133,9 @@ public final class PartitionRaftGroupMachine implements StateMachine {
           case TRIM -> log.trim(command.getTrim(), batch);
           case COMPACT -> compact(partition, log, command.getCompact(), batch);
           case COMMITTED_OFFSET -> log.offsetCommand(timeMs, command.getCommittedOffset(), batch);
+          case BEGIN_BACKUP, ADD_SEGMENT, END_BACKUP -> log.backup(command, batch);
+          case IMPORT_BATCHES -> log.importBatches(command.getImportBatches(), batch);
+          case IMPORT_OFFSETS -> log.importOffsets(timeMs, command.getImportOffsets(), batch);
           case CONSUMER_GROUP -> {
             log.ensureStateRow(batch);
             coordinators.computeIfAbsent(

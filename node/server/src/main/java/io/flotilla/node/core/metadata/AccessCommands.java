@@ -96,6 +96,20 @@ record AccessCommands(MetadataState state) {
     }
   }
 
+  /** Puts a row of a backup, unless a user of this cluster has created one with its name. */
+  void restore(AccessState saved, WriteBatch batch) {
+    String who = saved.getWho();
+    AccessState before = state.access().rows().get(who);
+    if (before == null || before.getRestored()) {
+      boolean user = NAME.matcher(who).matches();
+      if (!user && !isExternal(who) && !isRole(who) && !who.equals(AccessImage.EVERYBODY)) {
+        throw FlotillaException.invalid("the name is not valid");
+      }
+      check(saved, user);
+      state.putAccess(who, saved.toBuilder().setRestored(true).build(), batch);
+    }
+  }
+
   private void put(AlterAccess command, @Nullable AccessState next, WriteBatch batch) {
     if (command.hasRequester()) {
       requirePermitted(command.getRequester(), next);

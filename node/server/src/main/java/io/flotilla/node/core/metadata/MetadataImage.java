@@ -2,6 +2,7 @@ package io.flotilla.node.core.metadata;
 
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.state.v1.BackupState;
 import io.flotilla.proto.state.v1.JoinTokenSet;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.Collections;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param recoveredUnixMs the time of the last recovery; 0 = none
  * @param recoveryTimes identify the last forced recoveries, also those of other Raft groups
  * @param producers the keys of producer ids, and the epochs of named producers
+ * @param backup the backup and the restores
  */
 public record MetadataImage(
     long revision,
@@ -48,7 +50,8 @@ public record MetadataImage(
     int recoveries,
     long recoveredUnixMs,
     List<Long> recoveryTimes,
-    ProducerImage producers) {
+    ProducerImage producers,
+    BackupState backup) {
 
   /** Exceeds the generations that a consumer group uses between two forced recoveries. */
   private static final long GENERATIONS_MAX = 1_000_000_000;
@@ -81,7 +84,8 @@ public record MetadataImage(
         0,
         0,
         List.of(),
-        ProducerImage.EMPTY);
+        ProducerImage.EMPTY,
+        BackupState.getDefaultInstance());
   }
 
   public static final MetadataImage EMPTY =
@@ -97,6 +101,30 @@ public record MetadataImage(
   /** Whether other metadata, given by its recovery times, has this one's last recovery, if any. */
   public boolean isContinuedBy(List<Long> times) {
     return recoveryTimes.isEmpty() || times.contains(recoveryTimes.get(recoveryTimes.size() - 1));
+  }
+
+  /** Whether the backup runs. A copy of the cluster that has another id takes it as stopped. */
+  public boolean backsUp(String clusterId) {
+    return backup.getRunning() && backup.getClusterId().equals(clusterId);
+  }
+
+  /** Whether this cluster follows the backup of another one. */
+  public boolean isStandby() {
+    return backup.getRestoresList().stream().anyMatch(job -> job.getFollow() && !job.getEnded());
+  }
+
+  /** The topics that a restore has created and not opened. */
+  public List<TopicInfo> restoringTopics(long restore) {
+    return topics.values().stream().filter(t -> t.restoring().getRestore() == restore).toList();
+  }
+
+  /** The partitions of a Raft group that the backup includes. */
+  public List<PartitionId> backedUp(RaftGroupInfo group) {
+    return group.partitions().stream()
+        .filter(
+            id ->
+                !topicsById.containsKey(id.topicId()) || topicsById.get(id.topicId()).isBackedUp())
+        .toList();
   }
 
   /** The highest feature level that all nodes support. */
@@ -143,7 +171,8 @@ public record MetadataImage(
         recoveries,
         recoveredUnixMs,
         recoveryTimes,
-        producers);
+        producers,
+        backup);
   }
 
   private static <K, V> SortedMap<K, V> shared(SortedMap<K, V> now, SortedMap<K, V> earlier) {

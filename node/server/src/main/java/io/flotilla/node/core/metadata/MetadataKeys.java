@@ -13,6 +13,8 @@ final class MetadataKeys {
   static final long GROUPS = 4;
   static final long PRODUCER_NAMES = 5;
   static final long ACCESS = 6;
+  static final long BACKUP = 7;
+  static final long POINT_WRITERS = 8;
 
   private MetadataKeys() {}
 

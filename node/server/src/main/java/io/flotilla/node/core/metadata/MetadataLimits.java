@@ -24,6 +24,15 @@ public final class MetadataLimits {
   /** The feature level from which nodes serve Kafka clients. */
   public static final int KAFKA_LEVEL = 3;
 
+  /** The feature level that introduces the backup. */
+  public static final int BACKUP_LEVEL = 3;
+
+  /** Maximum restores in progress. */
+  public static final int RESTORES_MAX = 20;
+
+  /** Maximum gaps, and warnings, that a restore remembers. */
+  public static final int RESTORE_NOTES_MAX = 100;
+
   /** Maximum nodes per cluster below that feature level. */
   public static final int NODES_WITHOUT_OBSERVERS_MAX = 9;
 

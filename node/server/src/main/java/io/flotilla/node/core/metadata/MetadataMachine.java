@@ -103,6 +103,12 @@ public final class MetadataMachine implements StateMachine {
           joinTokens.add(command.getAddJoinToken(), command.getTimeUnixMs(), batch);
       case CLAIM_JOIN_TOKEN ->
           joinTokens.claim(command.getClaimJoinToken(), command.getTimeUnixMs(), batch);
+      case ALTER_BACKUP ->
+          new BackupCommands(state).alter(command.getAlterBackup(), command.getTimeUnixMs(), batch);
+      case ALTER_RESTORE ->
+          outcome.setRestore(
+              new RestoreCommands(state)
+                  .alter(command.getAlterRestore(), command.getTimeUnixMs(), batch));
       case COMMAND_NOT_SET ->
           throw new IllegalStateException(
               "the metadata cannot apply " + at + ": its command is of a newer version");

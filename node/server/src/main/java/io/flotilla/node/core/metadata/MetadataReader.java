@@ -8,10 +8,12 @@ import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.AccessState;
+import io.flotilla.proto.state.v1.BackupState;
 import io.flotilla.proto.state.v1.MetadataCopy;
 import io.flotilla.proto.state.v1.MetadataCounters;
 import io.flotilla.proto.state.v1.NamedProducerState;
 import io.flotilla.proto.state.v1.PartitionPlacement;
+import io.flotilla.proto.state.v1.PointWriters;
 import io.flotilla.proto.state.v1.RaftGroupState;
 import io.flotilla.proto.state.v1.RegisterNode;
 import io.flotilla.proto.state.v1.TopicState;
@@ -54,6 +56,7 @@ public final class MetadataReader {
     rows(view, MetadataKeys.TOPICS, TopicState.parser(), copy::addTopics);
     rows(view, MetadataKeys.GROUPS, RaftGroupState.parser(), copy::addRaftGroups);
     rows(view, MetadataKeys.ACCESS, AccessState.parser(), copy::addAccess);
+    rows(view, MetadataKeys.BACKUP, BackupState.parser(), copy::setBackup);
     rows(
         view,
         MetadataKeys.PRODUCER_NAMES,
@@ -106,7 +109,14 @@ public final class MetadataReader {
         counters.getRecoveryTimesList(),
         ProducerImage.of(
             counters,
-            copy.getNamedProducersList().stream().sorted(ProducerImage.BY_SERIAL).toList()));
+            copy.getNamedProducersList().stream().sorted(ProducerImage.BY_SERIAL).toList()),
+        copy.getBackup());
+  }
+
+  /** Which points of the backup this cluster has begun. No image has them. */
+  public static PointWriters pointWriters(View view) {
+    byte[] row = view.get(Table.METADATA, Keys.of(MetadataKeys.POINT_WRITERS));
+    return row == null ? PointWriters.getDefaultInstance() : parse(PointWriters.parser(), row);
   }
 
   static MetadataCounters counters(View view) {
@@ -140,7 +150,8 @@ public final class MetadataReader {
         row.getGrowthsList().stream()
             .map(
                 one -> new TopicInfo.Growth(one.getPartitionsBefore(), one.getNextProducerSerial()))
-            .toList());
+            .toList(),
+        row.getRestoring());
   }
 
   static RaftGroupInfo group(RaftGroupState row, List<PartitionId> partitions) {

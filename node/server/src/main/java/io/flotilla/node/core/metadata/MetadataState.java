@@ -2,10 +2,12 @@ package io.flotilla.node.core.metadata;
 
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AccessState;
+import io.flotilla.proto.state.v1.BackupState;
 import io.flotilla.proto.state.v1.MetadataCounters;
 import io.flotilla.proto.state.v1.NamedProducerState;
 import io.flotilla.proto.state.v1.RaftGroupLeader;
@@ -41,6 +43,7 @@ final class MetadataState {
   private Map<Integer, TopicInfo> topicsById;
   private SortedMap<Long, RaftGroupInfo> groups;
   private AccessImage access;
+  private BackupState backup;
   private @Nullable TopicInfo hiddenTopic;
 
   MetadataState(View view) {
@@ -52,6 +55,7 @@ final class MetadataState {
     topicsById = image.topicsById();
     groups = image.groups();
     access = image.access();
+    backup = image.backup();
     hiddenTopic = image.hiddenTopic();
   }
 
@@ -75,7 +79,8 @@ final class MetadataState {
               counters.getRecoveries(),
               counters.getRecoveredUnixMs(),
               counters.getRecoveryTimesList(),
-              producers());
+              producers(),
+              backup);
       nodesOwned = false;
       topicsOwned = false;
       groupsOwned = false;
@@ -139,6 +144,16 @@ final class MetadataState {
 
   @Nullable TopicInfo hiddenTopic() {
     return hiddenTopic;
+  }
+
+  BackupState backup() {
+    return backup;
+  }
+
+  void putBackup(BackupState.Builder next, WriteBatch batch) {
+    backup = next.build();
+    batch.put(Table.METADATA, Keys.of(MetadataKeys.BACKUP), backup.toByteArray());
+    raiseRevision(batch);
   }
 
   AccessImage access() {

@@ -125,6 +125,9 @@ record RecoveryCommands(MetadataState state) {
     addRecoveryTime(timeMs, batch);
     state.retireProducerSerials(batch);
     List.copyOf(state.groups().values()).forEach(group -> doubtMembers(group, batch));
+    if (state.backup().getRunning()) { // The lost entries may have stopped this run.
+      state.putBackup(BackupCommands.nextRun(state.backup(), timeMs), batch);
+    }
   }
 
   /**

@@ -51,6 +51,8 @@ public final class SettingRules {
         .setRetentionMs(retentionTime.toMillis())
         .setRetentionBytes(retentionBytes)
         .setCompress(true)
+        .setBackup(true)
+        .setRetentionPaused(false)
         .build();
   }
 
@@ -112,6 +114,10 @@ public final class SettingRules {
 
   /** Returns a topic's explicit settings after a change. Rejects an ambiguous change. */
   public static StoredTopicSettings altered(StoredTopicSettings before, AlterTopic change) {
+    if (change.getRestore() != 0) {
+      check(change.getSet());
+      return change.getSet();
+    }
     if (change.getSet().getAllFields().isEmpty()
         && change.getResetCount() == 0
         && change.getPartitions() == 0
@@ -136,6 +142,9 @@ public final class SettingRules {
       }
       after.clearField(field);
     }
+    if (change.getSet().hasRetentionMs() || change.getSet().hasRetentionBytes()) {
+      after.clearRetentionPaused();
+    }
     after.mergeFrom(change.getSet());
     change.getSet().getKafkaSettingsMap().entrySet().stream()
         .filter(entry -> entry.getValue().isEmpty())
@@ -144,8 +153,18 @@ public final class SettingRules {
     return after.build();
   }
 
-  /** Returns how many partitions a change adds. Rejects an invalid partition count. */
+  /** Returns how many partitions a change adds. Rejects a change that the topic does not allow. */
   public static int added(TopicInfo topic, AlterTopic change) {
+    if (topic.restoring().getRestore() != change.getRestore()) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_POLICY_VIOLATION,
+          "topic \"%s\" cannot be changed until its restore has ended".formatted(topic.name()));
+    }
+    if (topic.isBackedUp() != TopicInfo.isBackedUp(altered(topic.settings(), change))) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_POLICY_VIOLATION,
+          "the setting backup can only be chosen when a topic is created");
+    }
     int now = topic.partitionCount();
     int wanted = change.getPartitions() == 0 ? now : change.getPartitions();
     if (wanted < now || wanted > MetadataLimits.PARTITIONS_PER_TOPIC_MAX) {

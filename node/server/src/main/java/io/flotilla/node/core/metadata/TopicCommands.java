@@ -65,6 +65,7 @@ record TopicCommands(MetadataState state) {
       requireSameRequest(existing, command, batch);
       return existing.topicId();
     }
+    RestoreCommands.requireMayCreate(command, state.backup());
     checkPartitions(command);
     ReplicaCountCheck.requireFor(command.getReplicationFactor(), state.nodes().values());
     command.getRaftGroupsList().forEach(group -> groups.check(group, command.getOwnRaftGroups()));
@@ -83,7 +84,7 @@ record TopicCommands(MetadataState state) {
     }
   }
 
-  private static TopicState row(TopicInfo topic, WriteBatch batch) {
+  static TopicState row(TopicInfo topic, WriteBatch batch) {
     byte[] row = batch.get(Table.METADATA, MetadataKeys.topic(topic.topicId()));
     if (row == null) {
       throw new IllegalStateException("topic " + topic.topicId() + " has no row");
@@ -117,6 +118,12 @@ record TopicCommands(MetadataState state) {
             .setCreatedUnixMs(timeMs)
             .setRequestId(command.getRequestId())
             .setSettings(command.getSettings());
+    if (command.hasRestoring()) {
+      topic.setRestoring(command.getRestoring());
+      command
+          .getEarlierPartitionCountsList()
+          .forEach(count -> topic.addGrowthsBuilder().setPartitionsBefore(count));
+    }
     List<RaftGroupChoice> choices = command.getRaftGroupsList();
     addPartitions(topic, command.getPartitions(), choices, groups, command.getOwnRaftGroups());
     state.putTopic(topic.build(), batch);
@@ -240,7 +247,10 @@ record TopicCommands(MetadataState state) {
   }
 
   private int delete(DeleteTopic command, WriteBatch batch) {
-    TopicInfo topic = existing(command.getName(), command.getTopicId());
+    return delete(existing(command.getName(), command.getTopicId()), batch);
+  }
+
+  int delete(TopicInfo topic, WriteBatch batch) {
     state.removeTopic(topic, batch);
     topic.groups().stream()
         .distinct()

@@ -3,9 +3,12 @@ package io.flotilla.node.core.metadata;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.Cleanup;
+import io.flotilla.proto.state.v1.Restoring;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 /**
  * A topic. Immutable.
@@ -14,6 +17,7 @@ import java.util.List;
  * @param groups the Raft group that carries each partition, by partition number
  * @param settings the settings that are set explicitly for this topic
  * @param growths the increases of the partition count, in order
+ * @param restoring the restore that fills it; the default instance if it is open
  */
 public record TopicInfo(
     int topicId,
@@ -22,7 +26,8 @@ public record TopicInfo(
     long createdUnixMs,
     List<Long> groups,
     StoredTopicSettings settings,
-    List<Growth> growths) {
+    List<Growth> growths,
+    Restoring restoring) {
 
   /**
    * One increase of the partition count.
@@ -35,6 +40,54 @@ public record TopicInfo(
   public TopicInfo {
     groups = List.copyOf(groups);
     growths = List.copyOf(growths);
+  }
+
+  /** Creates a topic that is open. */
+  public TopicInfo(
+      int topicId,
+      String name,
+      int replicationFactor,
+      long createdUnixMs,
+      List<Long> groups,
+      StoredTopicSettings settings,
+      List<Growth> growths) {
+    this(
+        topicId,
+        name,
+        replicationFactor,
+        createdUnixMs,
+        groups,
+        settings,
+        growths,
+        Restoring.getDefaultInstance());
+  }
+
+  /** Whether a restore fills it, so that clients cannot write to it. */
+  public boolean isRestoring() {
+    return restoring.getRestore() != 0;
+  }
+
+  /** The error for a client, while it {@link #isRestoring}. */
+  public FlotillaException restoringError() {
+    return new FlotillaException(
+        ErrorReason.ERROR_REASON_RESTORING,
+        restoring.getReadable()
+            ? "topic \"%s\" is on a standby, which serves only readers until it is promoted"
+                .formatted(name)
+            : "topic \"%s\" is being restored by restore-%d, and opens when it is complete"
+                .formatted(name, restoring.getRestore()),
+        Map.of(),
+        null,
+        Duration.ofSeconds(1));
+  }
+
+  /** Whether the cluster's backup includes it. */
+  public boolean isBackedUp() {
+    return isBackedUp(settings);
+  }
+
+  static boolean isBackedUp(StoredTopicSettings settings) {
+    return !settings.hasBackup() || settings.getBackup();
   }
 
   /** The effective settings: the topic's own over the defaults. */

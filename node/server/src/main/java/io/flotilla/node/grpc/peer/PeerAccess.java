@@ -88,6 +88,7 @@ public record PeerAccess(NodeSecurity security) implements ServerInterceptor {
   private static boolean changesLogins(MetadataCommand.CommandCase kind) {
     return switch (kind) {
       case ALTER_ACCESS, ADD_JOIN_TOKEN, CLAIM_JOIN_TOKEN, ALTER_JOIN_TOKENS -> true;
+      case ALTER_BACKUP, ALTER_RESTORE -> true; // A restore adds users.
       case REGISTER_NODE,
           CREATE_TOPICS,
           DELETE_TOPICS,

@@ -1,0 +1,146 @@
+package io.flotilla.node.core.log;
+
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_NO_BACKUP;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_OFFSET_NOT_AVAILABLE;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_UNSPECIFIED;
+
+import io.flotilla.node.store.Table;
+import io.flotilla.node.store.WriteBatch;
+import io.flotilla.proto.state.v1.BackupProgress;
+import io.flotilla.proto.state.v1.BeginBackup;
+import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.Segment;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.List;
+
+/**
+ * Changes the list of a partition's segments. It never touches the bucket: a leader uploads first,
+ * and then proposes the segment. A rejected command writes nothing. Confined to the apply thread;
+ * used for one command.
+ */
+final class SegmentChanges {
+
+  /** The most segments that a new one may replace. */
+  private static final int REPLACED_MAX = 10_000;
+
+  private final KeyPrefix place;
+  private final PartitionState log;
+  private final WriteBatch batch;
+  private final SegmentRows rows;
+  private final BackupProgress.Builder progress;
+
+  SegmentChanges(KeyPrefix place, PartitionState log, WriteBatch batch) {
+    this.place = place;
+    this.log = log;
+    this.batch = batch;
+    this.rows = new SegmentRows(batch, place);
+    this.progress = log.getBackup().toBuilder();
+  }
+
+  /** The log's state after the change. */
+  PartitionState state() {
+    return progress.getRun() == 0 ? log : log.toBuilder().setBackup(progress).build();
+  }
+
+  /** Returns the reason for a rejection, or UNSPECIFIED. */
+  ErrorReason apply(PartitionCommand command) {
+    if (command.hasAddSegment()) {
+      return add(command.getAddSegment());
+    }
+    if (command.hasBeginBackup()) {
+      return begin(command.getBeginBackup());
+    }
+    if (command.getEndBackup().getRun() >= progress.getRun()) {
+      forget(command.getEndBackup().getRun());
+    }
+    return ERROR_REASON_UNSPECIFIED;
+  }
+
+  private ErrorReason begin(BeginBackup command) {
+    if (command.getRun() > progress.getRun()) {
+      if (command.getCompacting() && log.getCompaction().getSupersededEvents() > 0) {
+        return ERROR_REASON_OFFSET_NOT_AVAILABLE;
+      }
+      forget(command.getRun());
+    } else if (command.getRun() < progress.getRun()
+        || !progress.hasCycle()
+        || command.getCycle().getNumber() < progress.getCycle().getNumber()) {
+      return ERROR_REASON_NO_BACKUP;
+    }
+    progress.setCycle(command.getCycle());
+    return ERROR_REASON_UNSPECIFIED;
+  }
+
+  /** Between two runs, tombstones expire without a segment, and the folder may change. */
+  private void forget(long run) {
+    batch.deleteRange(Table.HISTORIES, SegmentRows.key(place, 0), place.to());
+    progress.clear().setRun(run);
+  }
+
+  private ErrorReason add(Segment segment) {
+    if (!progress.hasCycle() || !progress.getCycle().equals(segment.getCycle())) {
+      return ERROR_REASON_NO_BACKUP;
+    }
+    long first = segment.getFirstOffset();
+    long end = segment.getEndOffset();
+    long start = log.getLogStartOffset();
+    if (first < 0 || first >= end || end > log.getNextOffset()) {
+      return ERROR_REASON_INVALID_ARGUMENT;
+    }
+    if (end <= start) {
+      return ERROR_REASON_UNSPECIFIED; // Trimmed during the upload.
+    }
+    List<Segment> replaced = rows.within(first, end, REPLACED_MAX);
+    if (first > Math.max(progress.getSavedOffset(), start)
+        || replaced.size() == REPLACED_MAX
+        || !replaced.stream().allMatch(old -> mayReplace(old, segment))) {
+      return ERROR_REASON_INVALID_ARGUMENT;
+    }
+    replaced.forEach(this::remove);
+    batch.put(Table.HISTORIES, SegmentRows.key(place, first), segment.toByteArray());
+    progress.setSavedOffset(Math.max(progress.getSavedOffset(), end));
+    progress.setSegmentBytes(progress.getSegmentBytes() + segment.getBytes());
+    return ERROR_REASON_UNSPECIFIED;
+  }
+
+  /**
+   * After compaction, the new segment may lack a tombstone. The value that it deleted must not stay
+   * in an earlier segment. So those must be replaced first, with no compaction in between.
+   */
+  private boolean mayReplace(Segment old, Segment next) {
+    boolean covered =
+        next.getFirstOffset() <= Math.max(old.getFirstOffset(), log.getLogStartOffset())
+            && next.getEndOffset() >= old.getEndOffset();
+    Segment before =
+        next.getFirstOffset() <= log.getLogStartOffset()
+            ? null
+            : rows.at(next.getFirstOffset() - 1);
+    return covered
+        && (old.getRemovedEvents() == next.getRemovedEvents()
+            || before == null
+            || before.getRemovedEvents() == next.getRemovedEvents());
+  }
+
+  /** Removes the segments that are entirely below the log start, which has risen. */
+  void trimmed(long startBefore) {
+    if (progress.getSavedOffset() <= startBefore) {
+      return;
+    }
+    rows.visit(
+        startBefore,
+        old -> {
+          boolean gone = old.getEndOffset() <= log.getLogStartOffset();
+          if (gone) {
+            remove(old);
+          }
+          return gone;
+        });
+  }
+
+  private void remove(Segment old) {
+    batch.delete(Table.HISTORIES, SegmentRows.key(place, old.getFirstOffset()));
+    progress.setSegmentBytes(progress.getSegmentBytes() - old.getBytes());
+  }
+}

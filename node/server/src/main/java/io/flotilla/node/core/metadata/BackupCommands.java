@@ -1,0 +1,108 @@
+package io.flotilla.node.core.metadata;
+
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.store.Keys;
+import io.flotilla.node.store.Table;
+import io.flotilla.node.store.WriteBatch;
+import io.flotilla.proto.state.v1.AlterBackup;
+import io.flotilla.proto.state.v1.BackupState;
+import io.flotilla.proto.state.v1.PointWriter;
+import io.flotilla.proto.state.v1.PointWriters;
+import io.flotilla.proto.types.v1.ErrorReason;
+
+/** Applies commands that start and stop the backup, and number its points. On the apply thread. */
+record BackupCommands(MetadataState state) {
+
+  /** The points of this many leaders of the metadata are told apart from foreign ones. */
+  private static final int WRITERS_MAX = 100;
+
+  void alter(AlterBackup command, long timeMs, WriteBatch batch) {
+    BackupState now = state.backup();
+    if (!command.hasStart() && !command.hasStop()) {
+      requireRun(command.getRun());
+    }
+    switch (command.getChangeCase()) {
+      case START -> start(command, timeMs, batch);
+      case STOP -> {
+        if (now.getRunning()) {
+          state.putBackup(now.toBuilder().setRunning(false), batch);
+        }
+      }
+      case BEGIN_POINT -> beginPoint(command, batch);
+      case COLLECTED_WITH_KEEP_MS -> {
+        if (command.getCollectedWithKeepMs() <= now.getKeepMs()) {
+          state.putBackup(now.toBuilder().setCollectedUnixMs(timeMs), batch);
+        }
+      }
+      case FOREIGN_POINT ->
+          state.putBackup(now.toBuilder().setForeignPoint(command.getForeignPoint()), batch);
+      case ACCEPT_BELOW -> {
+        PointWriters writers = MetadataReader.pointWriters(batch);
+        long from = Math.max(writers.getCheckedFrom(), command.getAcceptBelow());
+        put(writers.toBuilder().setCheckedFrom(from), batch);
+        state.putBackup(now.toBuilder().clearForeignPoint().setAcceptedUnixMs(timeMs), batch);
+      }
+      case CHANGE_NOT_SET ->
+          throw new IllegalStateException("a command for the backup is of a newer version");
+    }
+  }
+
+  private void requireRun(long run) {
+    if (!state.backup().getRunning() || state.backup().getRun() != run) {
+      throw new FlotillaException(ErrorReason.ERROR_REASON_NO_BACKUP, "the backup was stopped");
+    }
+  }
+
+  private void start(AlterBackup command, long timeMs, WriteBatch batch) {
+    BackupState now = state.backup();
+    BackupState wanted = command.getStart();
+    boolean ownFolder = now.getClusterId().equals(wanted.getClusterId());
+    boolean sameFolder = ownFolder && now.getUrl().equals(wanted.getUrl());
+    boolean runs = now.getRunning() && ownFolder;
+    if (runs && !sameFolder) {
+      throw FlotillaException.invalid(
+          "the backup runs at " + now.getUrl() + ": first run flotilla backup stop");
+    }
+    if (!runs && command.getRun() != now.getRun()) {
+      throw FlotillaException.invalid("the backup was started and stopped meanwhile: try again");
+    }
+    BackupState.Builder next =
+        runs ? now.toBuilder() : nextRun(now, timeMs).setRunning(true).setStartedUnixMs(timeMs);
+    if (wanted.getKeepMs() < now.getKeepMs() || !sameFolder) {
+      next.clearCollectedUnixMs();
+    }
+    if (!sameFolder) {
+      next.clearForeignPoint().clearAcceptedUnixMs();
+      put(MetadataReader.pointWriters(batch).toBuilder().clearUploadedPoint(), batch);
+    }
+    next.setUrl(wanted.getUrl()).setClusterId(wanted.getClusterId());
+    state.putBackup(
+        next.setKeepMs(wanted.getKeepMs()).setIntervalMs(wanted.getIntervalMs()), batch);
+  }
+
+  /** A time exceeds the runs that a recovery of the metadata has lost. */
+  static BackupState.Builder nextRun(BackupState now, long timeMs) {
+    return now.toBuilder().setRun(Math.max(timeMs, now.getRun() + 1));
+  }
+
+  private static void beginPoint(AlterBackup command, WriteBatch batch) {
+    PointWriter point = command.getBeginPoint();
+    PointWriters.Builder next = MetadataReader.pointWriters(batch).toBuilder();
+    int last = next.getWritersCount() - 1;
+    if (last >= 0 && point.getLastNumber() <= next.getWriters(last).getLastNumber()) {
+      throw FlotillaException.notLeader("another leader has begun that point", null);
+    }
+    if (last >= 0 && next.getWriters(last).getId() == point.getId()) {
+      next.removeWriters(last);
+    }
+    if (next.addWriters(point).getWritersCount() > WRITERS_MAX) {
+      next.setCheckedFrom(Math.max(next.getCheckedFrom(), next.getWriters(0).getLastNumber() + 1));
+      next.removeWriters(0);
+    }
+    put(next.setUploadedPoint(command.getUploadedPoint()), batch);
+  }
+
+  private static void put(PointWriters.Builder writers, WriteBatch batch) {
+    batch.put(Table.METADATA, Keys.of(MetadataKeys.POINT_WRITERS), writers.build().toByteArray());
+  }
+}

@@ -1,0 +1,213 @@
+package io.flotilla.node.backup.format;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import io.flotilla.node.bucket.Bucket;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.state.v1.BackupMarker;
+import io.flotilla.proto.state.v1.Catalog;
+import io.flotilla.proto.state.v1.Point;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The folder of one cluster in a bucket. Each object is one message, followed by a CRC-32C of its
+ * name and that message. Names are those of {@link ObjectNames}. Thread-safe; every method blocks.
+ *
+ * <p>A fault of the bucket is BUCKET_UNAVAILABLE. An object that is missing or fails its checksum
+ * is BACKUP_DAMAGED. Neither is ever taken for "no events".
+ */
+public record BackupFolder(Bucket bucket, String clusterId) {
+
+  /** The format that this version writes. Newer ones are refused. */
+  public static final int FORMAT = 1;
+
+  private static final Pattern CLUSTER_ID = Pattern.compile("[A-Za-z0-9_-]{1,64}");
+
+  public BackupFolder {
+    if (!isClusterId(clusterId)) {
+      throw FlotillaException.invalid("cluster_id is not the id of a cluster");
+    }
+  }
+
+  private static boolean isClusterId(String text) {
+    return CLUSTER_ID.matcher(text).matches();
+  }
+
+  /** The first folders at a URL that hold a backup, sorted by id. */
+  public static List<BackupFolder> all(Bucket bucket, int countMax) {
+    return bucket.folders("").stream()
+        .filter(BackupFolder::isClusterId)
+        .limit(10L * countMax)
+        .map(id -> new BackupFolder(bucket, id))
+        .filter(BackupFolder::exists)
+        .limit(countMax)
+        .toList();
+  }
+
+  private String path(String name) {
+    return clusterId + "/" + name;
+  }
+
+  /** An object's URL, for messages. */
+  public String url(String name) {
+    return bucket.url() + "/" + path(name);
+  }
+
+  /** Creates the folder and its marker. Only the start of a backup may do so. */
+  public void create() {
+    bucket.createRoot();
+    if (exists()) {
+      requireFormat(read(ObjectNames.MARKER, BackupMarker.parser()).getFormat());
+    } else {
+      ByteString marker = BackupMarker.newBuilder().setFormat(FORMAT).build().toByteString();
+      bucket.put(path(ObjectNames.MARKER), withChecksum(ObjectNames.MARKER, marker));
+    }
+  }
+
+  /** Whether its marker is there. */
+  public boolean exists() {
+    return bucket.get(path(ObjectNames.MARKER)) != null;
+  }
+
+  /** A file system that is not mounted would take writes, and seem to have lost all objects. */
+  private void requireMounted() {
+    if (bucket.isFolder() && !exists()) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE,
+          url(ObjectNames.MARKER)
+              + " is missing: the folder is not mounted on this node, or was emptied. If its"
+              + " content is lost, run flotilla backup stop, and then flotilla backup start");
+    }
+  }
+
+  /** Writes a serialized message. */
+  public void put(String name, ByteString message) {
+    requireMounted();
+    bucket.put(path(name), withChecksum(name, message));
+    requireMounted();
+  }
+
+  private static ByteString withChecksum(String name, ByteString message) {
+    int crc = crc(ByteString.copyFromUtf8(name).concat(message));
+    return message.concat(ByteString.copyFrom(ByteBuffer.allocate(Integer.BYTES).putInt(0, crc)));
+  }
+
+  static int crc(ByteString bytes) {
+    CRC32C crc = new CRC32C();
+    bytes.asReadOnlyByteBufferList().forEach(crc::update);
+    return (int) crc.getValue();
+  }
+
+  /** Reads an object, and verifies its checksum. The message shares the object's bytes. */
+  public <M> M read(String name, Parser<M> parser) {
+    ByteString object = present(name, bucket.get(path(name)));
+    ByteString message = object.substring(0, Math.max(0, object.size() - Integer.BYTES));
+    ByteString expected = withChecksum(name, message).substring(message.size());
+    if (!expected.equals(object.substring(message.size()))) {
+      throw damaged(name, "fails its checksum");
+    }
+    return parse(name, message, parser);
+  }
+
+  private ByteString present(String name, @Nullable ByteString object) {
+    if (object == null) {
+      requireMounted();
+      throw damaged(name, "is missing");
+    }
+    return object;
+  }
+
+  private <M> M parse(String name, ByteString message, Parser<M> parser) {
+    CodedInputStream in = message.newCodedInput();
+    in.enableAliasing(true);
+    try {
+      return parser.parseFrom(in);
+    } catch (InvalidProtocolBufferException e) {
+      throw damaged(name, "cannot be parsed");
+    }
+  }
+
+  /** The error for an object. */
+  public FlotillaException damaged(String name, String how) {
+    return new FlotillaException(ErrorReason.ERROR_REASON_BACKUP_DAMAGED, url(name) + " " + how);
+  }
+
+  /** Whether an error is that of a missing or damaged object. */
+  public static boolean isDamage(FlotillaException why) {
+    return why.reason() == ErrorReason.ERROR_REASON_BACKUP_DAMAGED;
+  }
+
+  public Point point(PointName name) {
+    Point point = read(ObjectNames.point(name), Point.parser());
+    requireFormat(point.getFormat());
+    return point;
+  }
+
+  public Catalog catalog(Point point) {
+    return read(ObjectNames.catalog(point.getCatalog()), Catalog.parser());
+  }
+
+  private void requireFormat(int format) {
+    if (format > FORMAT) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_FEATURE_LEVEL,
+          "a newer version of Flotilla has written %s, in format %d: upgrade this cluster first"
+              .formatted(url(""), format));
+    }
+  }
+
+  /** Visits the objects in a folder in the order of their names, while the visitor returns true. */
+  public void list(String folder, Predicate<Bucket.Listed> visitor) {
+    list(folder, "", visitor);
+  }
+
+  private void list(String folder, String after, Predicate<Bucket.Listed> visitor) {
+    int prefix = path("").length();
+    bucket.list(
+        path(folder),
+        after.isEmpty() ? "" : path(after),
+        one ->
+            visitor.test(
+                new Bucket.Listed(
+                    one.name().substring(prefix), one.bytes(), one.modifiedUnixMs())));
+    requireMounted();
+  }
+
+  /**
+   * Visits the points from a number on, oldest first, while the visitor returns true. It also gets
+   * when each was written, by the bucket's clock.
+   */
+  public void points(long fromNumber, BiPredicate<PointName, Long> visitor) {
+    list(
+        ObjectNames.POINTS,
+        ObjectNames.POINTS + String.format(Locale.ROOT, "%016d", fromNumber),
+        one -> {
+          PointName name = PointName.parse(one.name().substring(ObjectNames.POINTS.length()));
+          return name == null || visitor.test(name, one.modifiedUnixMs());
+        });
+  }
+
+  /** The Raft groups that have a folder. */
+  public List<Long> raftGroups() {
+    return bucket.folders(path(ObjectNames.GROUPS)).stream()
+        .filter(name -> name.matches("[1-9]\\d{0,17}"))
+        .map(Long::valueOf)
+        .toList();
+  }
+
+  public void delete(List<String> names) {
+    if (!names.isEmpty()) {
+      bucket.delete(names.stream().map(this::path).toList());
+    }
+  }
+}

@@ -1,0 +1,141 @@
+package io.flotilla.node.backup.format;
+
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.state.v1.Manifest;
+import io.flotilla.proto.state.v1.ManifestEntry;
+import io.flotilla.proto.state.v1.ManifestPart;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/**
+ * The partitions of a Raft group according to a manifest. It reads the manifest's parts once, and
+ * remembers in which ones the events and committed offsets are. A later manifest of the same cycle
+ * costs only its new parts. Confined to one thread.
+ */
+public final class ManifestIndex {
+
+  /** Parts are read ahead up to this size. */
+  private static final int AHEAD_BYTES = 32 << 20;
+
+  /** The most parts that are read at the same time. */
+  public static final int AHEAD_MAX = 32;
+
+  private static final int PARTS_MAX = 1_000_000;
+
+  /** Receives the entries of a manifest in order. */
+  public interface Visitor {
+    void visit(int part, ManifestEntry entry);
+  }
+
+  private final BackupFolder folder;
+  private final long raftGroup;
+  private final Executor readers;
+  private final Map<PartitionId, SavedPartition> partitions = new HashMap<>();
+  private final List<String> damage = new ArrayList<>();
+  private Manifest manifest = Manifest.getDefaultInstance();
+
+  public ManifestIndex(BackupFolder folder, long raftGroup, Executor readers) {
+    this.folder = folder;
+    this.raftGroup = raftGroup;
+    this.readers = readers;
+  }
+
+  /**
+   * Reads what a manifest adds. After a fault or damage, the next call starts from its first part.
+   */
+  public void read(Manifest next) {
+    boolean continues =
+        damage.isEmpty()
+            && next.getCycle().equals(manifest.getCycle())
+            && next.getParts() >= manifest.getParts();
+    int from = continues ? manifest.getParts() : 0;
+    if (!continues) {
+      partitions.clear();
+      damage.clear();
+    }
+    if (next.getParts() < 0 || next.getParts() > PARTS_MAX) {
+      throw folder.damaged(ObjectNames.group(raftGroup), "has a manifest with too many parts");
+    }
+    partitions.values().forEach(one -> one.extend(from));
+    BitSet parts = new BitSet();
+    parts.set(from, next.getParts());
+    next.getAbandonedPartsList().stream().filter(part -> part >= 0).forEach(parts::clear);
+    manifest = Manifest.getDefaultInstance();
+    scan(
+        next,
+        parts,
+        (part, entry) ->
+            partitions
+                .computeIfAbsent(PartitionId.of(entry.getPartitionId()), id -> new SavedPartition())
+                .add(part, entry),
+        why -> damage.add(String.valueOf(why.getMessage())));
+    manifest = next;
+  }
+
+  /** Reads some parts again. */
+  public void scan(BitSet parts, Visitor visitor) {
+    scan(
+        manifest,
+        parts,
+        visitor,
+        why -> {
+          throw why;
+        });
+  }
+
+  private void scan(
+      Manifest of, BitSet parts, Visitor visitor, Consumer<FlotillaException> damaged) {
+    int ahead = Math.max(1, Math.min(AHEAD_MAX, AHEAD_BYTES / Math.max(1, of.getPartBytesMax())));
+    Deque<CompletableFuture<ManifestPart>> reads = new ArrayDeque<>();
+    int next = parts.nextSetBit(0);
+    for (int part = next; part >= 0; part = parts.nextSetBit(part + 1)) {
+      for (; next >= 0 && reads.size() < ahead; next = parts.nextSetBit(next + 1)) {
+        String name = ObjectNames.part(raftGroup, of.getCycle(), next);
+        reads.add(
+            CompletableFuture.supplyAsync(() -> folder.read(name, ManifestPart.parser()), readers));
+      }
+      ManifestPart read = ManifestPart.getDefaultInstance();
+      try {
+        read = Waiting.result(reads.remove(), "a read of " + folder.url(""));
+      } catch (FlotillaException why) {
+        if (!BackupFolder.isDamage(why)) {
+          throw why;
+        }
+        damaged.accept(why);
+      }
+      for (ManifestEntry entry : read.getEntriesList()) {
+        visitor.visit(part, entry);
+      }
+    }
+  }
+
+  public long raftGroup() {
+    return raftGroup;
+  }
+
+  /** A partition. One that the manifest does not know was empty. */
+  public SavedPartition partition(PartitionId id) {
+    SavedPartition known = partitions.get(id);
+    return known == null ? new SavedPartition() : known;
+  }
+
+  /** All partitions, also those of topics that were deleted during the cycle. */
+  public Map<PartitionId, SavedPartition> partitions() {
+    return Collections.unmodifiableMap(partitions);
+  }
+
+  /** The parts that are missing or damaged, in words. Any partition may then be out of date. */
+  public List<String> damage() {
+    return List.copyOf(damage);
+  }
+}

@@ -1,0 +1,78 @@
+package io.flotilla.node.backup.format;
+
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.state.v1.CatalogId;
+import io.flotilla.proto.state.v1.Cycle;
+import io.flotilla.proto.state.v1.Segment;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The names of a backup's objects, relative to the cluster's folder. They are built from numbers,
+ * so nothing that is read from the bucket becomes a path. Each name is written once. Pure.
+ *
+ * <pre>
+ * cluster
+ * points/NUMBER-WRITER-TIME-whole
+ * catalogs/NUMBER-RANDOM
+ * groups/RAFT_GROUP/NUMBER-RANDOM/m-PART
+ * groups/RAFT_GROUP/NUMBER-RANDOM/s-TOPIC_ID-PARTITION-FIRST_OFFSET-RANDOM
+ * </pre>
+ */
+public final class ObjectNames {
+
+  public static final String MARKER = "cluster";
+  public static final String POINTS = "points/";
+  public static final String CATALOGS = "catalogs/";
+  public static final String GROUPS = "groups/";
+
+  private static final Pattern NUMBERED = Pattern.compile("(\\d{16})-[0-9a-f]{16}(/.*)?");
+
+  private ObjectNames() {}
+
+  private static String format(String pattern, Object... values) {
+    return String.format(Locale.ROOT, pattern, values);
+  }
+
+  public static String point(PointName point) {
+    return POINTS + point;
+  }
+
+  public static String catalog(CatalogId id) {
+    return CATALOGS + format("%016d-%016x", id.getNumber(), id.getRandom());
+  }
+
+  public static String group(long raftGroup) {
+    return GROUPS + raftGroup + "/";
+  }
+
+  private static String cycle(long raftGroup, Cycle cycle) {
+    return group(raftGroup) + format("%016d-%016x/", cycle.getNumber(), cycle.getRandom());
+  }
+
+  public static String part(long raftGroup, Cycle cycle, int part) {
+    return cycle(raftGroup, cycle) + format("m-%06d", part);
+  }
+
+  public static String segment(long raftGroup, PartitionId partition, Segment segment) {
+    return cycle(raftGroup, segment.getCycle())
+        + format(
+            "s-%d-%d-%019d-%016x",
+            partition.topicId(),
+            partition.partition(),
+            segment.getFirstOffset(),
+            segment.getRandom());
+  }
+
+  /** A temporary object with which the nodes check the bucket. */
+  public static String probe(long random, int nodeId) {
+    return format("probes/%016x-%d", random, nodeId);
+  }
+
+  /** The number of a catalog or a cycle, from a name in its folder; -1 for any other object. */
+  public static long number(String folder, String name) {
+    Matcher parts = NUMBERED.matcher(name.substring(folder.length()));
+    return parts.matches() ? Long.parseLong(parts.group(1)) : -1;
+  }
+}

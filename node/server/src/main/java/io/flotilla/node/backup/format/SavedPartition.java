@@ -1,0 +1,122 @@
+package io.flotilla.node.backup.format;
+
+import io.flotilla.proto.state.v1.ConsumerGroupState;
+import io.flotilla.proto.state.v1.HistoryList;
+import io.flotilla.proto.state.v1.ManifestEntry;
+import io.flotilla.proto.state.v1.SavedLog;
+import io.flotilla.proto.state.v1.Segment;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * What a manifest says of one partition, without the events and offsets themselves. It takes about
+ * 200 bytes for each segment. Changed only by its {@link ManifestIndex}.
+ */
+public final class SavedPartition {
+
+  private final NavigableMap<Long, Segment> segments = new TreeMap<>();
+  private final SortedMap<String, ConsumerGroupState> groups = new TreeMap<>();
+  private final BitSet tailParts = new BitSet();
+  private final BitSet offsetParts = new BitSet();
+  private SavedLog log =
+      SavedLog.newBuilder().setHistories(HistoryList.getDefaultInstance()).build();
+  private long tailEnd;
+  // The tails in the parts below this number end at this offset.
+  private int heldParts;
+  private long heldEnd;
+  private long generationFloor;
+
+  void add(int part, ManifestEntry entry) {
+    switch (entry.getEntryCase()) {
+      case LOG -> {
+        SavedLog next = entry.getLog();
+        log =
+            next.hasHistories() ? next : next.toBuilder().setHistories(log.getHistories()).build();
+        long start = log.getLogStartOffset();
+        segments.headMap(start).values().removeIf(old -> old.getEndOffset() <= start);
+      }
+      case SEGMENT -> add(entry.getSegment());
+      case TAIL -> {
+        tailParts.set(part);
+        tailEnd = entry.getTail().getEndOffset();
+      }
+      case OFFSETS -> {
+        if (entry.getOffsets().getAfterGroup().isEmpty()) {
+          offsetParts.clear();
+        }
+        offsetParts.set(part);
+      }
+      case GROUPS -> {
+        if (entry.getGroups().getAfterGroup().isEmpty()) {
+          groups.clear();
+        }
+        entry.getGroups().getGroupsList().forEach(one -> groups.put(one.getName(), one));
+        generationFloor = entry.getGroups().getGenerationFloor();
+      }
+      case ENTRY_NOT_SET ->
+          throw new IllegalStateException("a manifest has an entry of a newer version");
+    }
+  }
+
+  private void add(Segment segment) {
+    long first = segment.getFirstOffset();
+    Map.Entry<Long, Segment> before = segments.lowerEntry(first);
+    if (before != null && before.getValue().getEndOffset() > first) {
+      segments.remove(before.getKey());
+    }
+    segments.subMap(first, Math.max(first, segment.getEndOffset())).clear();
+    segments.put(first, segment);
+    if (segment.getEndOffset() >= tailEnd) {
+      tailParts.clear();
+    }
+  }
+
+  /** Its bounds and histories. */
+  public SavedLog log() {
+    return log;
+  }
+
+  /** Its segments, in order. Where one overlaps a tail, the segment counts. */
+  public Collection<Segment> segments() {
+    return Collections.unmodifiableCollection(segments.values());
+  }
+
+  /**
+   * The parts of the manifest with batches that no segment has.
+   *
+   * @param from earlier batches are not needed
+   */
+  public BitSet tailParts(long from) {
+    BitSet parts = (BitSet) tailParts.clone();
+    if (from >= heldEnd) {
+      parts.clear(0, heldParts);
+    }
+    return parts;
+  }
+
+  /** A later manifest is about to be read. A standby has all that came before it. */
+  void extend(int fromPart) {
+    heldParts = fromPart;
+    heldEnd = tailEnd;
+  }
+
+  /** The parts with its last committed offsets. Not to be changed. */
+  public BitSet offsetParts() {
+    return offsetParts;
+  }
+
+  /** A coordinator's consumer groups, by name. */
+  public Map<String, ConsumerGroupState> groups() {
+    return Collections.unmodifiableMap(groups);
+  }
+
+  /** The highest generation of a consumer group that this coordinator has deleted. */
+  public long generationFloor() {
+    return generationFloor;
+  }
+}

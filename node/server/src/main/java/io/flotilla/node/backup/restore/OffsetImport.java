@@ -1,0 +1,264 @@
+package io.flotilla.node.backup.restore;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.common.collect.Iterables;
+import io.flotilla.node.backup.format.ManifestIndex;
+import io.flotilla.node.backup.format.ObjectNames;
+import io.flotilla.node.backup.format.SavedPartition;
+import io.flotilla.node.core.group.Discovery;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.Coordinators;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.model.PrintableName;
+import io.flotilla.node.model.Time;
+import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.CatalogTopic;
+import io.flotilla.proto.state.v1.ConsumerGroupCommand;
+import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
+import io.flotilla.proto.state.v1.ConsumerGroupState;
+import io.flotilla.proto.state.v1.GroupSubscription;
+import io.flotilla.proto.state.v1.GroupTopic;
+import io.flotilla.proto.state.v1.ImportGroup;
+import io.flotilla.proto.state.v1.ImportOffsets;
+import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.SavedOffset;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Imports the committed offsets of partitions. It first creates their consumer groups, empty, and
+ * records the topics in them. Otherwise the offsets would be ignored, or deleted within minutes.
+ * Idempotent; confined to one thread; used once.
+ */
+final class OffsetImport {
+
+  private static final int FLUSH_BYTES = 1 << 20;
+  private static final int TOPICS_A_COMMAND = 100;
+
+  private record Page(PartitionCopy copy, ImportOffsets offsets) {}
+
+  private final SavedCluster saved;
+  private final RestoreTarget target;
+  private final Time time;
+  private final List<Page> pages = new ArrayList<>();
+
+  /** For each consumer group, the topics to record, by their ids here. */
+  private final Map<String, Map<Integer, GroupTopic>> topics = new TreeMap<>();
+
+  private int bytes;
+
+  OffsetImport(SavedCluster saved, RestoreTarget target, Time time) {
+    this.saved = saved;
+    this.target = target;
+    this.time = time;
+  }
+
+  /** The parts of the coordinators' manifests that are missing or damaged, in words. */
+  static List<String> damage(SavedCluster saved) {
+    return saved.catalog().getCoordinators().getRaftGroupsList().stream()
+        .distinct()
+        .flatMap(raftGroup -> saved.index(raftGroup).damage().stream())
+        .map(why -> why + ", with consumer groups")
+        .toList();
+  }
+
+  private @Nullable SavedPartition coordinator(int number) {
+    CatalogTopic hidden = saved.catalog().getCoordinators();
+    return number < hidden.getRaftGroupsCount() ? saved.partition(hidden, number) : null;
+  }
+
+  private @Nullable ConsumerGroupState group(String name) {
+    SavedPartition coordinator = coordinator(Coordinators.of(name));
+    return coordinator == null ? null : coordinator.groups().get(name);
+  }
+
+  /** An offset may be left over from a deleted group. One above the floor cannot be. */
+  private boolean isLive(SavedOffset offset) {
+    ConsumerGroupState group = group(offset.getGroup());
+    SavedPartition coordinator = coordinator(Coordinators.of(offset.getGroup()));
+    long generation = offset.getState().getGeneration();
+    return group != null
+        ? generation >= group.getBornGeneration()
+        : coordinator == null || generation > coordinator.generationFloor();
+  }
+
+  /**
+   * @param changed the partitions whose offsets to import
+   * @param fresh one partition of each topic that is new here
+   */
+  void run(List<PartitionCopy> changed, List<PartitionCopy> fresh) {
+    noteSubscribers(fresh);
+    changed.stream()
+        .collect(Collectors.groupingBy(copy -> copy.index, LinkedHashMap::new, Collectors.toList()))
+        .forEach(this::importFrom);
+    flush();
+  }
+
+  /** A group reads partitions from their start if they appeared after it had subscribed. */
+  private void noteSubscribers(List<PartitionCopy> fresh) {
+    NavigableMap<Integer, PartitionCopy> byId = new TreeMap<>();
+    fresh.forEach(copy -> byId.put(copy.source.topicId(), copy));
+    for (int i = 0; i < Coordinators.COUNT && !fresh.isEmpty(); i++) {
+      SavedPartition coordinator = coordinator(i);
+      for (ConsumerGroupState group :
+          coordinator == null ? List.<ConsumerGroupState>of() : coordinator.groups().values()) {
+        group.getTopicsList().stream()
+            .map(topic -> byId.get(topic.getTopicId()))
+            .filter(Objects::nonNull)
+            .forEach(copy -> note(group.getName(), copy));
+        int firstNew =
+            group.getSubscriptionsList().stream()
+                .mapToInt(GroupSubscription::getFirstNewTopicId)
+                .min()
+                .orElse(Integer.MAX_VALUE);
+        byId.tailMap(firstNew).values().stream()
+            .filter(copy -> Discovery.isNew(group, copy.source.topicId(), copy.topic.getName()))
+            .forEach(copy -> note(group.getName(), copy));
+      }
+    }
+  }
+
+  private void note(String name, PartitionCopy copy) {
+    topics
+        .computeIfAbsent(name, any -> new TreeMap<>())
+        .computeIfAbsent(copy.target.topicId(), any -> recordOf(group(name), copy));
+  }
+
+  private GroupTopic recordOf(@Nullable ConsumerGroupState group, PartitionCopy copy) {
+    ConsumerGroupState row = group == null ? ConsumerGroupState.getDefaultInstance() : group;
+    int id = copy.source.topicId();
+    int partitions = copy.topic.getPartitions();
+    GroupTopic.Builder topic =
+        row.getTopicsList().stream()
+            .filter(one -> one.getTopicId() == id)
+            .findAny()
+            .map(GroupTopic::toBuilder)
+            .orElse(
+                GroupTopic.newBuilder()
+                    .setSinceUnixMs(saved.name().endedUnixMs())
+                    .setFirstDiscovered(
+                        Discovery.isNew(row, id, copy.topic.getName()) ? 0 : partitions));
+    TopicInfo here = target.image().topic(copy.target.topicId());
+    return topic
+        .setTopicId(copy.target.topicId())
+        .setName(here == null ? copy.topic.getName() : here.name())
+        .setPartitions(partitions)
+        .build();
+  }
+
+  private void importFrom(ManifestIndex index, List<PartitionCopy> copies) {
+    Map<Long, PartitionCopy> byId = new HashMap<>();
+    BitSet parts = new BitSet();
+    for (PartitionCopy copy : copies) {
+      byId.put(copy.source.toLong(), copy);
+      parts.or(copy.saved.offsetParts());
+    }
+    index.scan(
+        parts,
+        (part, entry) -> {
+          PartitionCopy copy = byId.get(entry.getPartitionId());
+          if (copy != null && entry.hasOffsets() && copy.saved.offsetParts().get(part)) {
+            add(copy, entry.getOffsets());
+          }
+        });
+  }
+
+  private void add(PartitionCopy copy, ImportOffsets page) {
+    List<SavedOffset> live = page.getOffsetsList().stream().filter(this::isLive).toList();
+    live.forEach(offset -> note(offset.getGroup(), copy));
+    pages.add(new Page(copy, page.toBuilder().clearOffsets().addAllOffsets(live).build()));
+    bytes += page.getSerializedSize();
+    if (bytes >= FLUSH_BYTES) {
+      flush();
+    }
+  }
+
+  /** The offsets get the group's first generation here, so any member may claim them. */
+  private void flush() {
+    Map<String, Long> born = createGroups();
+    List<PartitionCommand> commands = new ArrayList<>();
+    for (Page page : pages) {
+      ImportOffsets.Builder offsets = page.offsets().toBuilder();
+      for (SavedOffset.Builder one : offsets.getOffsetsBuilderList()) {
+        one.getStateBuilder().setGeneration(requireNonNull(born.get(one.getGroup())));
+      }
+      commands.add(page.copy().command().setImportOffsets(offsets).build());
+    }
+    List<AppendOutcome> outcomes = target.commit(commands);
+    for (int i = 0; i < pages.size(); i++) {
+      if (outcomes.get(i).getError() != ErrorReason.ERROR_REASON_POLICY_VIOLATION) { // Open.
+        ImportBuffer.requireAccepted(pages.get(i).copy(), outcomes.get(i));
+      }
+    }
+    pages.clear();
+    topics.clear();
+    bytes = 0;
+  }
+
+  private Map<String, Long> createGroups() {
+    Map<String, Long> born = new HashMap<>();
+    if (topics.isEmpty()) {
+      return born;
+    }
+    target.createCoordinators();
+    List<PartitionCommand> commands = new ArrayList<>();
+    topics.forEach(
+        (name, all) ->
+            Iterables.partition(all.values(), TOPICS_A_COMMAND)
+                .forEach(some -> commands.add(creation(name, some))));
+    List<AppendOutcome> outcomes = target.commit(commands);
+    for (int i = 0; i < commands.size(); i++) {
+      String name = commands.get(i).getConsumerGroup().getGroup();
+      ConsumerGroupOutcome outcome = outcomes.get(i).getConsumerGroup();
+      if (outcome.getError() != ErrorReason.ERROR_REASON_UNSPECIFIED) {
+        throw new FlotillaException(
+            outcome.getError(),
+            "consumer group \"" + name + "\" cannot be restored: " + outcome.getMessage());
+      }
+      born.put(name, outcome.getBornGeneration());
+    }
+    return born;
+  }
+
+  private PartitionCommand creation(String name, List<GroupTopic> some) {
+    if (name.isEmpty() || !PrintableName.isPrintable(name)) {
+      throw saved.folder().damaged(ObjectNames.GROUPS, "has a consumer group with an invalid name");
+    }
+    MetadataImage image = target.image();
+    ImportGroup.Builder command = ImportGroup.newBuilder().addAllTopics(some);
+    ConsumerGroupState group = group(name);
+    if (group != null) {
+      command.setOwner(group.getOwner());
+      for (GroupSubscription one : group.getSubscriptionsList()) {
+        command.addSubscriptions(one.toBuilder().setFirstNewTopicId((int) image.nextTopicId()));
+      }
+      if (group.hasKafka()) {
+        command.setKafka(group.getKafka());
+      }
+    }
+    int coordinator = Coordinators.of(name);
+    int hidden = requireNonNull(image.hiddenTopic()).topicId();
+    return PartitionCommand.newBuilder()
+        .setPartitionId(new PartitionId(hidden, coordinator).toLong())
+        .setAgreedTimeUnixMs(time.unixMs())
+        .setConsumerGroup(
+            ConsumerGroupCommand.newBuilder()
+                .setGroup(name)
+                .setGenerationMin(image.generationMin(coordinator))
+                .setImportGroup(command))
+        .build();
+  }
+}

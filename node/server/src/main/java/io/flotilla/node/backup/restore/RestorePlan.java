@@ -1,0 +1,107 @@
+package io.flotilla.node.backup.restore;
+
+import io.flotilla.proto.state.v1.CatalogTopic;
+import io.flotilla.proto.state.v1.RestoreJob;
+import io.flotilla.text.DisplayFormat;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * A restore that is checked, and has not begun.
+ *
+ * @param topics the topics that it will create, with their names in the backup
+ */
+public record RestorePlan(RestoreJob job, SavedCluster saved, List<CatalogTopic> topics) {
+
+  /** Exceeds the topic ids that the source may have given out after its newest point. */
+  private static final long TOPIC_ID_MARGIN = 1_000_000;
+
+  /**
+   * Plans the restore of a topic.
+   *
+   * @param wanted with the new name, the id in the backup or 0, and whether it may be partial
+   * @param name the name in the backup
+   */
+  public static RestorePlan ofTopic(RestoreJob wanted, String name, PointChoice choice) {
+    PointChoice.Found found = choice.forTopic(name, wanted.getSourceTopicId(), wanted.getPartial());
+    RestoreJob.Builder job = wanted.toBuilder().setSourceTopicId(found.topic().getTopicId());
+    return of(job, found.saved(), List.of(found.topic()), choice);
+  }
+
+  /**
+   * Plans the restore of a cluster.
+   *
+   * @param usersAtMs the time of the users and rules; 0 = the newest, -1 = leave them out
+   */
+  public static RestorePlan ofCluster(RestoreJob wanted, long usersAtMs, PointChoice choice) {
+    SavedCluster saved = choice.forCluster(wanted.getPartial());
+    RestoreJob.Builder job = wanted.toBuilder();
+    SavedCluster users = usersAtMs > 0 ? choice.at(usersAtMs) : choice.newest();
+    if (usersAtMs >= 0) {
+      job.setUsersPoint(users.name().toString());
+    } else if (users.catalog().getAccessCount() > 0) {
+      job.addWarnings(
+          "users and rules are not restored, because the request had no login. Anybody who reaches"
+              + " this cluster can read the restored topics");
+    }
+    return of(job, saved, saved.catalog().getTopicsList(), choice);
+  }
+
+  private static RestorePlan of(
+      RestoreJob.Builder job, SavedCluster saved, List<CatalogTopic> topics, PointChoice choice) {
+    job.mergeFrom(at(saved))
+        .setUrl(saved.folder().bucket().url())
+        .setClusterId(saved.folder().clusterId())
+        .setTopicIdMin(choice.newest().catalog().getNextTopicId() + TOPIC_ID_MARGIN)
+        .setTopicCount(topics.size())
+        .addAllWarnings(choice.warnings());
+    topics.stream().map(saved::lack).filter(Objects::nonNull).forEach(job::addGaps);
+    return new RestorePlan(job.build(), saved, topics);
+  }
+
+  /** The fields of a restore that describe its point. */
+  static RestoreJob at(SavedCluster saved) {
+    return RestoreJob.newBuilder()
+        .setPoint(saved.name().toString())
+        .setPointBeganUnixMs(saved.point().getBeganUnixMs())
+        .setPointRun(saved.point().getRun())
+        .build();
+  }
+
+  /** The restore with its size, and with what does not fit. Reads the manifests. */
+  public RestoreJob measured(RestoreTarget target, RestoreContext context) {
+    return job.toBuilder().mergeFrom(measure(saved, topics, target, context)).build();
+  }
+
+  /** The fields of a restore that need the manifests. */
+  static RestoreJob measure(
+      SavedCluster saved, List<CatalogTopic> topics, RestoreTarget target, RestoreContext context) {
+    RestoreJob.Builder job = RestoreJob.newBuilder();
+    int nodes = TopicSync.nodes(target.image());
+    long onDisks = 0;
+    for (CatalogTopic topic : topics) {
+      long bytes = saved.bytes(topic);
+      job.setBytes(job.getBytes() + bytes);
+      onDisks += bytes * Math.min(nodes, topic.getReplicationFactor());
+    }
+    long fewer = topics.stream().filter(topic -> topic.getReplicationFactor() > nodes).count();
+    if (fewer > 0) {
+      job.addWarnings(
+          "this cluster has %s, so %s fewer replicas than in the backup"
+              .formatted(
+                  nodes == 1 ? "1 node" : nodes + " nodes",
+                  fewer == 1 ? "1 topic gets" : fewer + " topics get"));
+    }
+    if (onDisks > target.spareBytes()) {
+      job.addWarnings(
+          "the replicas need %s, and the disks have room for %s: the restore waits when one is full"
+              .formatted(DisplayFormat.bytes(onDisks), DisplayFormat.bytes(target.spareBytes())));
+    }
+    if (saved.catalog().getBatchBytesMax() > context.batchBytesMax()) {
+      job.addWarnings(
+          "batch.max-bytes was %d, and is %d here: raise it, or the largest events cannot be read"
+              .formatted(saved.catalog().getBatchBytesMax(), context.batchBytesMax()));
+    }
+    return job.build();
+  }
+}

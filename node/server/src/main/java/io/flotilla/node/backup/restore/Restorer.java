@@ -1,0 +1,229 @@
+package io.flotilla.node.backup.restore;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.common.collect.Lists;
+import io.flotilla.node.backup.format.BackupFolder;
+import io.flotilla.node.backup.format.PointName;
+import io.flotilla.node.core.metadata.MetadataLimits;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.state.v1.AlterRestore;
+import io.flotilla.proto.state.v1.CatalogTopic;
+import io.flotilla.proto.state.v1.Point;
+import io.flotilla.proto.state.v1.RestoreJob;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries one restore out, on the metadata leader. It creates all topics, closed. Then it imports
+ * their events and committed offsets, small topics first, and opens each when it is complete. All
+ * progress is in the logs and the metadata, so the next leader continues. One thread at a time
+ * calls {@link #step}; any may ask for the progress.
+ */
+public final class Restorer {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Restorer.class);
+
+  /** The first topics that are imported together have at most this size. Later sets are larger. */
+  private static final long FIRST_SET_BYTES = 64 << 20;
+
+  private final long number;
+  private final BackupFolder folder;
+  private final RestoreTarget target;
+  private final RestoreContext context;
+  private final Set<String> gaps = ConcurrentHashMap.newKeySet();
+  private final Standby standby;
+
+  private @Nullable SavedCluster saved;
+  private volatile List<PartitionCopy> copies = List.of();
+
+  public Restorer(long number, BackupFolder folder, RestoreTarget target, RestoreContext context) {
+    this.number = number;
+    this.folder = folder;
+    this.target = target;
+    this.context = context;
+    this.standby = new Standby(this, folder, target, context);
+  }
+
+  /** The approximate bytes of its closed topics that are not imported yet; -1 = not known. */
+  public long bytesLeft() {
+    List<PartitionCopy> all = copies;
+    return all.isEmpty()
+        ? -1
+        : all.stream().mapToLong(one -> one.saved.log().getStoredBytes() - one.bytesDone()).sum();
+  }
+
+  /** When a standby last found that it has the newest point; 0 = never. */
+  public long checkedUnixMs() {
+    return standby.checkedUnixMs();
+  }
+
+  /** The restore as the metadata has it now. */
+  RestoreJob job() {
+    return target.image().backup().getRestoresList().stream()
+        .filter(job -> job.getNumber() == number)
+        .findAny()
+        .orElse(RestoreJob.newBuilder().setEnded(true).build());
+  }
+
+  /**
+   * Imports one point, and blocks. Throws a FlotillaException that says what is in the way; it can
+   * then be called again.
+   *
+   * @return how long to wait before the next call
+   */
+  public Duration step() {
+    RestoreJob job = job();
+    if (job.getEnded()) {
+      return Duration.ZERO;
+    }
+    if (job.getFollow()) {
+      return standby.step(job);
+    }
+    if (saved == null) {
+      saved = new SavedCluster(folder, PointName.of(job.getPoint()), context.readers());
+    }
+    saved.retryDamage();
+    TopicSync sync = new TopicSync(job, saved.catalog(), target, context);
+    create(job, saved, sync);
+    importAll(job, saved, sync);
+    boolean deleted = job().getOpenedTopics() == 0 && job.getTopicCount() > 0;
+    target.alter(
+        change().setJob(RestoreJob.newBuilder().setEnded(true).setCancelled(deleted)).build());
+    return Duration.ZERO;
+  }
+
+  AlterRestore.Builder change() {
+    return AlterRestore.newBuilder().setNumber(number);
+  }
+
+  /** Creates the users and the topics, once. A topic that is then deleted stays deleted. */
+  void create(RestoreJob job, SavedCluster point, TopicSync sync) {
+    if (!job.getCreated()) {
+      if (!job.getUsersPoint().isEmpty()) {
+        Point users = folder.point(PointName.of(job.getUsersPoint()));
+        sync.users(folder.catalog(users).getAccessList());
+      }
+      sync.topics();
+      RestoreJob size = RestorePlan.measure(point, sync.wanted(), target, context);
+      target.alter(change().setJob(size.toBuilder().setCreated(true)).build());
+    }
+  }
+
+  private void importAll(RestoreJob job, SavedCluster point, TopicSync sync) {
+    List<List<PartitionCopy>> topics = plan(point, sync, topic -> true);
+    FlotillaException failure = null;
+    long setBytesMax = FIRST_SET_BYTES;
+    for (int first = 0, end = 0; first < topics.size(); first = end, setBytesMax *= 4) {
+      long bytes = 0;
+      do {
+        bytes += point.bytes(topics.get(end++).get(0).topic);
+      } while (end < topics.size()
+          && bytes + point.bytes(topics.get(end).get(0).topic) <= setBytesMax);
+      List<List<PartitionCopy>> set = topics.subList(first, end);
+      importEvents(job, set.stream().flatMap(List::stream).toList());
+      List<List<PartitionCopy>> complete =
+          set.stream().filter(one -> failure(one) == null).toList();
+      importOffsets(job, point, complete.stream().flatMap(List::stream).toList(), complete);
+      open(complete);
+      for (List<PartitionCopy> topic : set) {
+        failure = failure != null ? failure : failure(topic);
+      }
+    }
+    if (failure != null) {
+      throw withRemedy(failure);
+    }
+  }
+
+  private FlotillaException withRemedy(FlotillaException failure) {
+    return new FlotillaException(
+        failure.reason(),
+        failure.getMessage()
+            + ". Put the object back, repeat the command with --partial, or run flotilla operation"
+            + " cancel restore-"
+            + number);
+  }
+
+  /** The partitions of the closed topics, those of the smallest topic first. */
+  List<List<PartitionCopy>> plan(
+      SavedCluster point, TopicSync sync, Predicate<TopicInfo> included) {
+    Map<Long, TopicInfo> present = sync.present();
+    present.values().removeIf(included.negate());
+    List<CatalogTopic> wanted = new ArrayList<>(sync.wanted());
+    wanted.removeIf(topic -> !present.containsKey(topic.getTopicId()));
+    Map<Long, Long> bytes = new HashMap<>();
+    wanted.forEach(topic -> bytes.put(topic.getTopicId(), point.bytes(topic)));
+    wanted.sort(Comparator.comparing(topic -> bytes.getOrDefault(topic.getTopicId(), 0L)));
+    List<List<PartitionCopy>> topics =
+        wanted.stream()
+            .map(
+                one ->
+                    PartitionCopy.of(
+                        point, one, requireNonNull(present.get(one.getTopicId())).topicId()))
+            .toList();
+    copies = topics.stream().flatMap(List::stream).toList();
+    return topics;
+  }
+
+  static @Nullable FlotillaException failure(List<PartitionCopy> topic) {
+    return topic.stream().map(one -> one.failure).filter(Objects::nonNull).findFirst().orElse(null);
+  }
+
+  void importEvents(RestoreJob job, List<PartitionCopy> partitions) {
+    new EventImport(
+            folder,
+            context,
+            target::commit,
+            job.getPartial() ? this::gap : null,
+            (copy, segment) -> {})
+        .run(partitions);
+  }
+
+  /** A gap is recorded before the import passes it. A later attempt would not see it. */
+  private void gap(String what) {
+    if (gaps.size() < MetadataLimits.RESTORE_NOTES_MAX && !gaps.contains(what)) {
+      target.alter(change().setJob(RestoreJob.newBuilder().addGaps(what)).build());
+      gaps.add(what);
+    }
+    LOG.warn("restore-{} has a gap: {}", number, what);
+  }
+
+  /**
+   * @param fresh the topics that have no offsets here yet
+   */
+  void importOffsets(
+      RestoreJob job,
+      SavedCluster point,
+      List<PartitionCopy> changed,
+      List<List<PartitionCopy>> fresh) {
+    for (String damage : OffsetImport.damage(point)) {
+      if (!job.getPartial()) {
+        throw withRemedy(new FlotillaException(ErrorReason.ERROR_REASON_BACKUP_DAMAGED, damage));
+      }
+      gap(damage);
+    }
+    new OffsetImport(point, target, context.time())
+        .run(changed, fresh.stream().map(topic -> topic.get(0)).toList());
+  }
+
+  void open(List<List<PartitionCopy>> topics) {
+    for (List<List<PartitionCopy>> some : Lists.partition(topics, 1_000)) {
+      AlterRestore.Builder change = change();
+      some.forEach(topic -> change.addCompleteTopicIds(topic.get(0).target.topicId()));
+      target.alter(change.build());
+    }
+  }
+}

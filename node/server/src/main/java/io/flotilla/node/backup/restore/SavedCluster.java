@@ -1,0 +1,139 @@
+package io.flotilla.node.backup.restore;
+
+import io.flotilla.node.backup.format.BackupFolder;
+import io.flotilla.node.backup.format.ManifestIndex;
+import io.flotilla.node.backup.format.ObjectNames;
+import io.flotilla.node.backup.format.PointName;
+import io.flotilla.node.backup.format.SavedPartition;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.state.v1.Catalog;
+import io.flotilla.proto.state.v1.CatalogTopic;
+import io.flotilla.proto.state.v1.Point;
+import io.flotilla.proto.state.v1.PointGroup;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One point of a backup, with its catalog. Manifests are read when they are first needed. Confined
+ * to one thread.
+ */
+public final class SavedCluster {
+
+  private final BackupFolder folder;
+  private final Executor readers;
+  private final PointName name;
+  private final Point point;
+  private final Catalog catalog;
+  private final Map<Long, PointGroup> groups = new HashMap<>();
+  private final Map<Long, ManifestIndex> indexes;
+  private final Set<Long> read = new HashSet<>();
+
+  /** Reads a point and its catalog. */
+  public SavedCluster(BackupFolder folder, PointName name, Executor readers) {
+    this(folder, name, readers, null);
+  }
+
+  private SavedCluster(
+      BackupFolder folder, PointName name, Executor readers, @Nullable SavedCluster earlier) {
+    this.folder = folder;
+    this.readers = readers;
+    this.name = name;
+    this.point = folder.point(name);
+    boolean same = earlier != null && earlier.point.getCatalog().equals(point.getCatalog());
+    this.catalog = earlier != null && same ? earlier.catalog : checked(folder.catalog(point));
+    this.indexes = earlier == null ? new HashMap<>() : new HashMap<>(earlier.indexes);
+    point.getGroupsList().forEach(group -> groups.put(group.getRaftGroup(), group));
+    indexes.keySet().retainAll(groups.keySet());
+  }
+
+  private Catalog checked(Catalog read) {
+    for (CatalogTopic topic : read.getTopicsList()) {
+      if (topic.getTopicId() < 1
+          || topic.getTopicId() > Integer.MAX_VALUE
+          || topic.getPartitions() != topic.getRaftGroupsCount()) {
+        throw folder.damaged(ObjectNames.catalog(point.getCatalog()), "has an invalid topic");
+      }
+    }
+    return read;
+  }
+
+  /** Reads a later point. It takes over the manifests, and this one must not read them any more. */
+  SavedCluster later(PointName next) {
+    return new SavedCluster(folder, next, readers, this);
+  }
+
+  public BackupFolder folder() {
+    return folder;
+  }
+
+  public PointName name() {
+    return name;
+  }
+
+  public Point point() {
+    return point;
+  }
+
+  public Catalog catalog() {
+    return catalog;
+  }
+
+  /** The manifest of a Raft group. It is empty if the point has none. */
+  public ManifestIndex index(long raftGroup) {
+    ManifestIndex index =
+        indexes.computeIfAbsent(raftGroup, any -> new ManifestIndex(folder, raftGroup, readers));
+    if (!read.contains(raftGroup)) {
+      index.read(group(raftGroup).getManifest());
+      read.add(raftGroup);
+    }
+    return index;
+  }
+
+  /** Lets the next use of a manifest try its damaged parts again. */
+  void retryDamage() {
+    read.removeIf(raftGroup -> !index(raftGroup).damage().isEmpty());
+  }
+
+  PointGroup group(long raftGroup) {
+    return groups.getOrDefault(raftGroup, PointGroup.getDefaultInstance());
+  }
+
+  /** A partition of a topic of the catalog. */
+  public SavedPartition partition(CatalogTopic topic, int number) {
+    return index(topic.getRaftGroups(number))
+        .partition(new PartitionId((int) topic.getTopicId(), number));
+  }
+
+  /** The approximate bytes of a topic's events. */
+  public long bytes(CatalogTopic topic) {
+    return IntStream.range(0, topic.getPartitions())
+        .mapToLong(number -> partition(topic, number).log().getStoredBytes())
+        .sum();
+  }
+
+  /** Why the point lacks events of a topic, in words; null if it has all. Reads no manifest. */
+  @Nullable String lack(CatalogTopic topic) {
+    if (topic.getIncomplete()) {
+      return "topic " + topic.getName() + " was itself being restored";
+    }
+    for (int i = 0; i < topic.getPartitions(); i++) {
+      long since = group(topic.getRaftGroups(i)).getBehindSinceUnixMs();
+      if (since != 0) {
+        return "partition %s-%d %s"
+            .formatted(
+                topic.getName(),
+                i,
+                since < 0
+                    ? "was not backed up yet"
+                    : "lacks what was written after " + Instant.ofEpochMilli(since));
+      }
+    }
+    return null;
+  }
+}

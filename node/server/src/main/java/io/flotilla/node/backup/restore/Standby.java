@@ -1,0 +1,277 @@
+package io.flotilla.node.backup.restore;
+
+import com.google.common.collect.Iterables;
+import io.flotilla.node.backup.format.BackupFolder;
+import io.flotilla.node.backup.format.PointName;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.state.v1.AlterRestore;
+import io.flotilla.proto.state.v1.CatalogTopic;
+import io.flotilla.proto.state.v1.Cycle;
+import io.flotilla.proto.state.v1.RestoreJob;
+import io.flotilla.proto.state.v1.SavedLog;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A restore that does not end: it imports each new point of its source, in order. A point's
+ * committed offsets come after the events of all its topics. So a promotion at any moment finds no
+ * offset ahead of events. Confined to one thread at a time.
+ */
+final class Standby {
+
+  private static final long PAUSE_MS_MAX = 5_000;
+  private static final int CANDIDATES_MAX = 100;
+
+  /** Identifies what a manifest says of a partition's committed offsets. */
+  private record Offsets(Cycle cycle, int lastPart) {}
+
+  private final Restorer restorer;
+  private final BackupFolder folder;
+  private final RestoreTarget target;
+  private final RestoreContext context;
+
+  // What this leader has imported, so that an unchanged partition costs nothing.
+  private final Map<PartitionId, SavedLog> logs = new HashMap<>();
+  private final Map<PartitionId, Offsets> offsets = new HashMap<>();
+
+  private @Nullable SavedCluster saved;
+  private @Nullable FlotillaException problem;
+  private int importedTopics = -1;
+  private long skippedNumber;
+  private volatile long checkedUnixMs;
+
+  Standby(Restorer restorer, BackupFolder folder, RestoreTarget target, RestoreContext context) {
+    this.restorer = restorer;
+    this.folder = folder;
+    this.target = target;
+    this.context = context;
+  }
+
+  long checkedUnixMs() {
+    return checkedUnixMs;
+  }
+
+  /** Imports the current point if that is not done, and moves on to the next one. */
+  Duration step(RestoreJob job) {
+    PointName name = PointName.of(job.getPoint());
+    SavedCluster point = current(name);
+    int topics = target.image().restoringTopics(job.getNumber()).size();
+    if (point != null && (problem != null || importedTopics != topics)) {
+      importedTopics = -1;
+      problem = null;
+      importPoint(job, point);
+      importedTopics = target.image().restoringTopics(job.getNumber()).size();
+    }
+    long asked = context.time().unixMs();
+    if (advance(restorer.job(), name, point)) {
+      return Duration.ZERO;
+    }
+    if (problem != null) {
+      throw problem;
+    }
+    checkedUnixMs = asked;
+    long intervalMs = point == null ? PAUSE_MS_MAX : point.point().getIntervalMs();
+    return Duration.ofMillis(Math.max(50, Math.min(PAUSE_MS_MAX, intervalMs / 2)));
+  }
+
+  /** Null if the point is gone, as after a pause that was longer than the window. */
+  private @Nullable SavedCluster current(PointName name) {
+    if (saved == null || !saved.name().equals(name)) {
+      saved = null;
+      importedTopics = -1;
+      try {
+        saved = new SavedCluster(folder, name, context.readers());
+      } catch (FlotillaException why) {
+        if (!BackupFolder.isDamage(why)) {
+          throw why;
+        }
+        problem = why;
+      }
+    }
+    return saved;
+  }
+
+  private void importPoint(RestoreJob job, SavedCluster point) {
+    point.retryDamage();
+    TopicSync sync = new TopicSync(job, point.catalog(), target, context);
+    restorer.create(job, point, sync);
+    if (job.getCreated()
+        && !job.getUsersPoint().isEmpty()
+        && point.name().number() >= PointName.of(job.getUsersPoint()).number()) {
+      sync.users(point.catalog().getAccessList());
+    }
+    sync.topics();
+    List<List<PartitionCopy>> topics =
+        new ArrayList<>(
+            restorer.plan(point, sync, topic -> topic.restoring().getStopped().isEmpty()));
+    Set<PartitionId> present = new HashSet<>();
+    topics.forEach(topic -> topic.forEach(copy -> present.add(copy.target)));
+    logs.keySet().retainAll(present);
+    offsets.keySet().retainAll(present);
+    importEvents(job, point, topics.stream().flatMap(List::stream).toList());
+    stopFailed(topics);
+    topics.removeIf(topic -> Restorer.failure(topic) != null);
+    boolean whole =
+        problem == null
+            && point.name().whole()
+            && topics.stream().allMatch(topic -> point.lack(topic.get(0).topic) == null);
+    if (whole || (job.getPartial() && job.getReachedUnixMs() == 0)) {
+      finish(job, point, topics);
+    }
+  }
+
+  /** A Raft group that is behind has nothing new, and its manifest may be older than our logs. */
+  private void importEvents(RestoreJob job, SavedCluster point, List<PartitionCopy> all) {
+    List<PartitionCopy> changed = new ArrayList<>();
+    for (PartitionCopy copy : all) {
+      boolean behind = point.group(copy.index.raftGroup()).getBehindSinceUnixMs() != 0;
+      boolean same =
+          copy.saved.log().equals(logs.get(copy.target)) && copy.index.damage().isEmpty();
+      if (same || (behind && job.getReachedUnixMs() != 0)) {
+        copy.next = copy.saved.log().getEndOffset();
+      } else {
+        changed.add(copy);
+      }
+    }
+    restorer.importEvents(job, changed);
+    changed.stream()
+        .filter(copy -> copy.failure == null)
+        .forEach(copy -> logs.put(copy.target, copy.saved.log()));
+  }
+
+  /**
+   * A later point may replace a damaged object. But a compacted topic that misses a point may miss
+   * tombstones, and a history that has diverged never returns.
+   */
+  private void stopFailed(List<List<PartitionCopy>> topics) {
+    for (List<PartitionCopy> topic : topics) {
+      FlotillaException why = Restorer.failure(topic);
+      if (why == null) {
+        continue;
+      }
+      if (why.reason() == ErrorReason.ERROR_REASON_HISTORY_LOST
+          || topic.stream().anyMatch(PartitionCopy::isCompacted)) {
+        target.alter(
+            restorer
+                .change()
+                .addStoppedTopicIds(topic.get(0).target.topicId())
+                .setStopped(String.valueOf(why.getMessage()))
+                .build());
+      } else {
+        problem = why;
+      }
+    }
+  }
+
+  private void finish(RestoreJob job, SavedCluster point, List<List<PartitionCopy>> topics) {
+    MetadataImage image = target.image();
+    Map<PartitionCopy, Offsets> changed = new LinkedHashMap<>();
+    for (PartitionCopy copy : Iterables.concat(topics)) {
+      Cycle cycle = point.group(copy.index.raftGroup()).getManifest().getCycle();
+      Offsets now = new Offsets(cycle, copy.saved.offsetParts().length());
+      if (!now.equals(offsets.get(copy.target))) {
+        changed.put(copy, now);
+      }
+    }
+    List<List<PartitionCopy>> fresh =
+        topics.stream()
+            .filter(
+                topic -> {
+                  TopicInfo here = image.topic(topic.get(0).target.topicId());
+                  return here != null && !here.restoring().getReadable();
+                })
+            .toList();
+    try {
+      restorer.importOffsets(job, point, List.copyOf(changed.keySet()), fresh);
+    } catch (FlotillaException why) {
+      if (!BackupFolder.isDamage(why)) {
+        throw why;
+      }
+      problem = why;
+      return;
+    }
+    changed.forEach((copy, now) -> offsets.put(copy.target, now));
+    restorer.open(fresh);
+    RestoreJob.Builder reached =
+        RestoreJob.newBuilder().setReachedUnixMs(point.point().getBeganUnixMs());
+    target.alter(restorer.change().setJob(reached).build());
+  }
+
+  /** Moves on to the next point of the same copy of the source. False if there is none. */
+  private boolean advance(RestoreJob job, PointName name, @Nullable SavedCluster point) {
+    List<PointName> later = new ArrayList<>();
+    folder.points(
+        Math.max(name.number(), skippedNumber) + 1,
+        (one, modified) -> later.add(one) && later.size() < CANDIDATES_MAX);
+    for (PointName candidate : later) {
+      SavedCluster next = null;
+      String why = "point " + candidate + " is of another copy of the source";
+      try {
+        next =
+            point == null
+                ? new SavedCluster(folder, candidate, context.readers())
+                : point.later(candidate);
+      } catch (FlotillaException fault) {
+        if (!BackupFolder.isDamage(fault)) {
+          throw fault;
+        }
+        why = String.valueOf(fault.getMessage());
+      }
+      if (next != null && name.belongsTo(next.point().getWriters())) {
+        moveTo(job, name, point == null, next);
+        return true;
+      }
+      // Two copies may use the same number. The last one is looked at again.
+      skippedNumber = candidate.number() - 1;
+      problem =
+          new FlotillaException(
+              ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE,
+              why + ". If no later point continues this standby, promote it, or start a new one");
+    }
+    return false;
+  }
+
+  /** Without the points in between, deletions cannot be told from losses, and tombstones lack. */
+  private void moveTo(RestoreJob job, PointName name, boolean unread, SavedCluster next) {
+    PointName parent = PointName.parse(next.point().getParent());
+    boolean newRun = next.point().getRun() != job.getPointRun();
+    boolean missed = unread || parent == null || parent.number() > name.number();
+    AlterRestore.Builder change = restorer.change().setJob(RestorePlan.at(next));
+    if (newRun || missed) {
+      Map<Long, CatalogTopic> source = new HashMap<>();
+      next.catalog().getTopicsList().forEach(topic -> source.put(topic.getTopicId(), topic));
+      for (TopicInfo topic : target.image().restoringTopics(job.getNumber())) {
+        CatalogTopic now = source.get(topic.restoring().getSourceTopicId());
+        boolean unsafe =
+            now == null
+                || topic.compacts()
+                || now.getPartitions() < topic.partitionCount()
+                || PartitionCopy.of(next, now, topic.topicId()).stream()
+                    .anyMatch(PartitionCopy::isCompacted);
+        if (unsafe && topic.restoring().getStopped().isEmpty()) {
+          change.addStoppedTopicIds(topic.topicId());
+        }
+      }
+      change.setStopped(
+          newRun
+              ? "the source's backup was restarted, or its metadata was recovered"
+              : "points of the source are missing");
+    }
+    saved = null; // Its manifests now belong to the next point.
+    target.alter(change.build());
+    saved = next;
+    problem = null;
+    importedTopics = -1;
+  }
+}

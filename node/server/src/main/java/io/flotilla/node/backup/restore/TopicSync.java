@@ -1,0 +1,170 @@
+package io.flotilla.node.backup.restore;
+
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.state.v1.AccessState;
+import io.flotilla.proto.state.v1.AlterRestore;
+import io.flotilla.proto.state.v1.AlterTopic;
+import io.flotilla.proto.state.v1.Catalog;
+import io.flotilla.proto.state.v1.CatalogTopic;
+import io.flotilla.proto.state.v1.CreateTopic;
+import io.flotilla.proto.state.v1.DeleteTopic;
+import io.flotilla.proto.state.v1.RestoreJob;
+import io.flotilla.proto.state.v1.Restoring;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Makes the topics and users of a restore match a catalog. Idempotent; blocks. */
+record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreContext context) {
+
+  /** The nodes that can get replicas. */
+  static int nodes(MetadataImage image) {
+    return (int)
+        Math.max(1, image.nodes().values().stream().filter(one -> !one.draining()).count());
+  }
+
+  /** The catalog's topics that the restore wants. */
+  List<CatalogTopic> wanted() {
+    return catalog.getTopicsList().stream()
+        .filter(one -> job.getTopic().isEmpty() || one.getTopicId() == job.getSourceTopicId())
+        .toList();
+  }
+
+  /** The restore's topics that are not open, by their ids in the backup. */
+  Map<Long, TopicInfo> present() {
+    return target.image().restoringTopics(job.getNumber()).stream()
+        .collect(Collectors.toMap(topic -> topic.restoring().getSourceTopicId(), topic -> topic));
+  }
+
+  /** Deletes, changes and creates topics. One that has stopped following stays as it is. */
+  void topics() {
+    Map<Long, CatalogTopic> wanted = new LinkedHashMap<>();
+    wanted().forEach(topic -> wanted.put(topic.getTopicId(), topic));
+    for (TopicInfo topic : present().values()) {
+      CatalogTopic saved = wanted.remove(topic.restoring().getSourceTopicId());
+      if (topic.restoring().getStopped().isEmpty()) {
+        follow(topic, saved);
+      }
+    }
+    MetadataImage image = target.image();
+    List<CreateTopic> missing =
+        wanted.values().stream()
+            .map(saved -> creation(saved, nodes(image)))
+            .filter(topic -> !job.getFollow() || image.topic(topic.getName()) == null)
+            .toList();
+    Map<String, FlotillaException> errors = new TreeMap<>(target.createTopics(missing));
+    List<CreateTopic> shared = new ArrayList<>();
+    for (CreateTopic topic : missing) {
+      FlotillaException why = errors.get(topic.getName());
+      if (why != null
+          && topic.getOwnRaftGroups()
+          && why.reason() == ErrorReason.ERROR_REASON_PARTITION_LIMIT) {
+        shared.add(topic.toBuilder().clearOwnRaftGroups().build());
+        errors.remove(topic.getName());
+        warn("topic " + topic.getName() + " has no Raft groups of its own: the nodes are too few");
+      }
+    }
+    errors.putAll(target.createTopics(shared));
+    for (Map.Entry<String, FlotillaException> first : errors.entrySet()) {
+      throw new FlotillaException(
+          first.getValue().reason(),
+          "topic " + first.getKey() + " cannot be created: " + first.getValue().getMessage());
+    }
+  }
+
+  private void follow(TopicInfo topic, @Nullable CatalogTopic saved) {
+    if (saved == null) {
+      target.deleteTopic(
+          DeleteTopic.newBuilder().setName(topic.name()).setTopicId(topic.topicId()).build());
+    } else if (saved.getPartitions() > topic.partitionCount()
+        || !settings(saved).equals(topic.settings())) {
+      target.alterTopic(
+          AlterTopic.newBuilder()
+              .setName(topic.name())
+              .setTopicId(topic.topicId())
+              .setRestore(job.getNumber())
+              .setSet(settings(saved))
+              .setPartitions(Math.max(saved.getPartitions(), topic.partitionCount()))
+              .build());
+    }
+  }
+
+  private CreateTopic creation(CatalogTopic saved, int nodes) {
+    return CreateTopic.newBuilder()
+        .setName(job.getTopic().isEmpty() ? saved.getName() : job.getTopic())
+        .setPartitions(saved.getPartitions())
+        .setReplicationFactor(Math.min(saved.getReplicationFactor(), nodes))
+        .setSettings(settings(saved))
+        .setOwnRaftGroups(saved.getOwnRaftGroups())
+        .addAllEarlierPartitionCounts(saved.getEarlierPartitionCountsList())
+        .setRestoring(
+            Restoring.newBuilder().setRestore(job.getNumber()).setSourceTopicId(saved.getTopicId()))
+        .build();
+  }
+
+  /**
+   * A default of the source that differs from ours becomes the topic's own setting. Retention is
+   * paused, or it would soon delete what an old point has brought back.
+   */
+  private StoredTopicSettings settings(CatalogTopic saved) {
+    StoredTopicSettings.Builder settings = StoredTopicSettings.newBuilder();
+    catalog
+        .getDefaults()
+        .getAllFields()
+        .forEach(
+            (field, value) -> {
+              if (!value.equals(context.defaults().getField(field))) {
+                settings.setField(field, value);
+              }
+            });
+    settings.mergeFrom(saved.getSettings());
+    return job.getFollow() ? settings.build() : settings.setRetentionPaused(true).build();
+  }
+
+  private void warn(String warning) {
+    target.alter(change().setJob(RestoreJob.newBuilder().addWarnings(warning)).build());
+  }
+
+  private AlterRestore.Builder change() {
+    return AlterRestore.newBuilder().setNumber(job.getNumber());
+  }
+
+  /** Makes the restored users and rules equal to these. Those that were created here stay. */
+  void users(List<AccessState> wanted) {
+    Map<String, AccessState> present = new TreeMap<>(target.image().access().rows());
+    List<AlterRestore> changes = new ArrayList<>();
+    for (AccessState saved : wanted) {
+      AccessState row = saved.toBuilder().setRestored(true).build();
+      AccessState own = present.remove(row.getWho());
+      String kept = "\"" + row.getWho() + "\" exists here, and keeps its own tokens and rules";
+      if (own != null && !own.getRestored() && !job.getWarningsList().contains(kept)) {
+        changes.add(change().setJob(RestoreJob.newBuilder().addWarnings(kept)).build());
+      } else if (own == null || (own.getRestored() && !own.equals(row))) {
+        changes.add(change().addPutAccess(row).build());
+      }
+    }
+    present.values().stream()
+        .filter(AccessState::getRestored)
+        .forEach(gone -> changes.add(0, change().addDeleteAccess(gone.getWho()).build()));
+    AlterRestore.Builder merged = change();
+    int bytes = 0;
+    for (int i = 0; i < changes.size(); i++) {
+      merged.mergeFrom(changes.get(i));
+      bytes += changes.get(i).getSerializedSize();
+      if (i + 1 == changes.size()
+          || bytes + changes.get(i + 1).getSerializedSize() > context.commandBytes()) {
+        target.alter(merged.build());
+        merged = change();
+        bytes = 0;
+      }
+    }
+  }
+}

@@ -1,0 +1,76 @@
+package io.flotilla.node.backup.save;
+
+import static java.util.Objects.requireNonNull;
+
+import io.flotilla.node.backup.format.PointName;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.proto.state.v1.Catalog;
+import io.flotilla.proto.state.v1.CatalogTopic;
+import io.flotilla.proto.state.v1.Restoring;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Builds the catalog of a point: the metadata that a restore needs. Pure. */
+public record Catalogs(StoredTopicSettings defaults, int batchBytesMax) {
+
+  /** Topics that were deleted earlier are found only by a time. */
+  private static final int DELETED_MAX = 10_000;
+
+  /**
+   * @param before the catalog of the previous point
+   * @param previous that point; null if there is none
+   * @param oldestNumber deleted topics are forgotten when their last point is below this number
+   */
+  Catalog of(MetadataImage image, Catalog before, @Nullable PointName previous, long oldestNumber) {
+    Catalog.Builder catalog =
+        Catalog.newBuilder()
+            .setDefaults(defaults)
+            .setBatchBytesMax(batchBytesMax)
+            .setNextTopicId(image.nextTopicId())
+            .addAllAccess(image.access().rows().values());
+    image.topics().values().stream()
+        .filter(TopicInfo::isBackedUp)
+        .forEach(topic -> catalog.addTopics(saved(topic, image)));
+    TopicInfo hidden = image.hiddenTopic();
+    if (hidden != null) {
+      catalog.setCoordinators(saved(hidden, image));
+    }
+    List<CatalogTopic> deleted = new ArrayList<>(before.getDeletedTopicsList());
+    deleted.removeIf(
+        one ->
+            PointName.of(one.getLastPoint()).number() < oldestNumber
+                || image.topic((int) one.getTopicId()) != null); // A recovery has brought it back.
+    for (CatalogTopic one : before.getTopicsList()) {
+      if (previous != null && image.topic((int) one.getTopicId()) == null) {
+        deleted.add(
+            CatalogTopic.newBuilder()
+                .setTopicId(one.getTopicId())
+                .setName(one.getName())
+                .setPartitions(one.getPartitions())
+                .setLastPoint(previous.toString())
+                .build());
+      }
+    }
+    int first = Math.max(0, deleted.size() - DELETED_MAX);
+    return catalog.addAllDeletedTopics(deleted.subList(first, deleted.size())).build();
+  }
+
+  private static CatalogTopic saved(TopicInfo topic, MetadataImage image) {
+    Restoring restoring = topic.restoring();
+    return CatalogTopic.newBuilder()
+        .setTopicId(topic.topicId())
+        .setName(topic.name())
+        .setPartitions(topic.partitionCount())
+        .addAllRaftGroups(topic.groups())
+        .setReplicationFactor(topic.replicationFactor())
+        .setSettings(topic.settings())
+        .addAllEarlierPartitionCounts(
+            topic.growths().stream().map(TopicInfo.Growth::before).toList())
+        .setOwnRaftGroups(requireNonNull(image.group(topic, 0)).exclusive())
+        .setIncomplete(topic.isRestoring() && !restoring.getReadable())
+        .build();
+  }
+}

@@ -1,0 +1,205 @@
+package io.flotilla.node.backup.save;
+
+import io.flotilla.node.backup.format.BackupFolder;
+import io.flotilla.node.backup.format.ObjectNames;
+import io.flotilla.node.backup.format.PointList;
+import io.flotilla.node.backup.format.PointName;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.internal.v1.CollectGroup;
+import io.flotilla.proto.state.v1.AlterBackup;
+import io.flotilla.proto.state.v1.BackupState;
+import io.flotilla.proto.state.v1.Point;
+import io.flotilla.proto.state.v1.PointGroup;
+import io.flotilla.proto.state.v1.RestoreJob;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Deletes the objects that no point of the window needs. Nothing else deletes any. It runs on the
+ * metadata leader, and needs no upload, since the bucket may be full. Confined to one thread.
+ *
+ * <p>It keeps the points of the window, and the last one before it. Cycles only rise from point to
+ * point. So that oldest point alone tells what can go.
+ */
+public record Collector(SaveContext context, MetadataLeader leader, Executor readers) {
+
+  static final int DELETED_A_CALL = 1_000;
+
+  /**
+   * Runs once, and blocks. Throws with the reason if something had to stay.
+   *
+   * @param nowMs a time that a majority of the nodes confirms
+   * @param oldestKept gets the oldest point, when the earlier ones are deleted
+   */
+  public void run(long nowMs, Consumer<PointName> oldestKept) {
+    BackupFolder folder = context.folder();
+    BackupState backup = leader.image().backup();
+    requireFree(backup, nowMs);
+    PointName first = firstInWindow(backup.getKeepMs(), nowMs);
+    if (first == null) {
+      return;
+    }
+    PointName oldest = parentIfPresent(first);
+    Point point = folder.point(oldest);
+    requireFree(leader.image().backup(), nowMs);
+    deleteWhile(
+        folder,
+        ObjectNames.POINTS,
+        name -> name.compareTo(ObjectNames.point(oldest)) < 0,
+        name -> PointName.parse(name.substring(ObjectNames.POINTS.length())) != null);
+    oldestKept.accept(oldest);
+    deleteBelow(folder, ObjectNames.CATALOGS, point.getCatalog().getNumber(), name -> true);
+    collectGroups(point);
+    leader.commit(change().setCollectedWithKeepMs(backup.getKeepMs()).build());
+  }
+
+  private AlterBackup.Builder change() {
+    return AlterBackup.newBuilder().setRun(context.run());
+  }
+
+  private static FlotillaException stopped(String why) {
+    return new FlotillaException(ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE, why);
+  }
+
+  private void requireFree(BackupState backup, long nowMs) {
+    if (!backup.getRunning() || backup.getRun() != context.run()) {
+      throw stopped("the backup was stopped");
+    }
+    if (!backup.getForeignPoint().isEmpty()) {
+      throw stopped(
+          "another copy of this cluster has written to its folder. Stop that copy, and run"
+              + " flotilla backup accept");
+    }
+    long keptUntil = backup.getAcceptedUnixMs() + backup.getKeepMs();
+    if (backup.getAcceptedUnixMs() != 0 && nowMs < keptUntil) {
+      throw stopped("the points of another copy are kept until " + Instant.ofEpochMilli(keptUntil));
+    }
+    for (RestoreJob job : backup.getRestoresList()) {
+      if (!job.getEnded() && job.getClusterId().equals(backup.getClusterId())) {
+        throw stopped("restore-" + job.getNumber() + " reads them");
+      }
+    }
+  }
+
+  /**
+   * A point is old if the nodes' clocks say so, and the bucket's clock, too. So no wrong clock
+   * deletes it, and neither does a long time without new points.
+   */
+  private @Nullable PointName firstInWindow(long keepMs, long nowMs) {
+    AtomicLong newestMs = new AtomicLong();
+    PointList all = PointList.of(context.folder());
+    PointName foreign = all.foreignTo(leader.writers()); // Read after the listing.
+    if (foreign != null) {
+      leader.commit(change().setForeignPoint(foreign.toString()).build());
+      throw stopped("another copy of this cluster has written point " + foreign);
+    }
+    PointName newest = all.newest();
+    if (newest == null) {
+      return null;
+    }
+    context.folder().points(newest.number(), (point, modified) -> newestMs.addAndGet(modified) < 0);
+    AtomicReference<PointName> first = new AtomicReference<>(newest);
+    context
+        .folder()
+        .points(
+            0,
+            (point, modified) -> {
+              first.set(point);
+              return point.number() < newest.number()
+                  && point.endedUnixMs() < nowMs - keepMs
+                  && modified < newestMs.get() - keepMs;
+            });
+    return first.get();
+  }
+
+  /**
+   * A point's parent, rather than the point before it: that may be a late one of a former leader,
+   * whose cycles later points do not continue.
+   */
+  private PointName parentIfPresent(PointName child) {
+    PointName parent = PointName.parse(context.folder().point(child).getParent());
+    AtomicReference<PointName> found = new AtomicReference<>(child);
+    context
+        .folder()
+        .points(
+            parent == null ? child.number() : parent.number(),
+            (point, modified) -> {
+              found.set(point); // If the parent was deleted, all later points are kept.
+              return false;
+            });
+    return found.get();
+  }
+
+  private void collectGroups(Point oldest) {
+    BackupFolder folder = context.folder();
+    Map<Long, PointGroup> kept = new HashMap<>();
+    oldest.getGroupsList().forEach(one -> kept.put(one.getRaftGroup(), one));
+    FlotillaException fault = null;
+    Set<Long> numbers = new TreeSet<>(folder.raftGroups());
+    numbers.addAll(leader.image().groups().keySet()); // Their objects may all be lost.
+    for (long number : numbers) {
+      MetadataImage image = leader.image();
+      RaftGroupInfo group = image.group(number);
+      PointGroup saved =
+          kept.getOrDefault(number, PointGroup.newBuilder().setRaftGroup(number).build());
+      try {
+        if (group != null && !image.backedUp(group).isEmpty()) {
+          leader.collect(CollectGroup.newBuilder().setRun(context.run()).setOldest(saved).build());
+        } else if (group != null || kept.containsKey(number)) {
+          new GroupCollector(folder, readers).delete(saved, Set.of());
+        } else if (number < oldest.getNextRaftGroup()) {
+          deleteBelow(folder, ObjectNames.group(number), Long.MAX_VALUE, name -> true);
+        }
+      } catch (FlotillaException why) {
+        fault =
+            new FlotillaException(why.reason(), "Raft group " + number + ": " + why.getMessage());
+      }
+    }
+    if (fault != null) {
+      throw fault;
+    }
+  }
+
+  /** Deletes catalogs, or objects of cycles, whose number is below a limit. Keeps other files. */
+  static void deleteBelow(BackupFolder folder, String in, long limit, Predicate<String> unneeded) {
+    deleteWhile(
+        folder,
+        in,
+        name -> ObjectNames.number(in, name) < limit,
+        name -> ObjectNames.number(in, name) >= 0 && unneeded.test(name));
+  }
+
+  private static void deleteWhile(
+      BackupFolder folder, String in, Predicate<String> early, Predicate<String> unneeded) {
+    List<String> names = new ArrayList<>();
+    folder.list(
+        in,
+        one -> {
+          if (!early.test(one.name())) {
+            return false;
+          }
+          if (unneeded.test(one.name())
+              && names.add(one.name())
+              && names.size() == DELETED_A_CALL) {
+            folder.delete(names);
+            names.clear();
+          }
+          return true;
+        });
+    folder.delete(names);
+  }
+}

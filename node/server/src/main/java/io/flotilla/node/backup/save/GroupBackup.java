@@ -1,0 +1,264 @@
+package io.flotilla.node.backup.save;
+
+import io.flotilla.node.core.log.LogReader;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.store.Snapshot;
+import io.flotilla.proto.internal.v1.GroupSaved;
+import io.flotilla.proto.internal.v1.RoundStep;
+import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.BackupProgress;
+import io.flotilla.proto.state.v1.BeginBackup;
+import io.flotilla.proto.state.v1.Cycle;
+import io.flotilla.proto.state.v1.Manifest;
+import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.PointGroup;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Backs one Raft group up, during one leadership and one run. A round has two steps. The first
+ * notes the committed offsets. The second uploads segments, and then a manifest. Between rounds,
+ * {@link #maintain} replaces segments. Only one thread may use it at a time; all methods block.
+ */
+public final class GroupBackup {
+
+  private final SaveContext context;
+  private final long raftGroup;
+  private final LeaderLog log;
+  private final LostSegments lost = new LostSegments();
+  private final SortedMap<PartitionId, PartitionBackup> partitions = new TreeMap<>();
+  private final Rewrites rewrites;
+
+  /** For each partition, the offset below which all events were uploaded or counted as missed. */
+  private final Map<PartitionId, Long> accounted = new HashMap<>();
+
+  private @Nullable ManifestWriter manifests; // Null = the next round begins a cycle.
+  private long round;
+  private int rounds;
+
+  public GroupBackup(SaveContext context, long raftGroup, LeaderLog log) {
+    this.context = context;
+    this.raftGroup = raftGroup;
+    this.log = log;
+    this.rewrites = new Rewrites(context, log, lost);
+  }
+
+  /** The segments that must be uploaded again. Any thread may use it. */
+  public LostSegments lost() {
+    return lost;
+  }
+
+  private List<PartitionId> backedUp(MetadataImage image) {
+    RaftGroupInfo group = image.group(raftGroup);
+    return group == null ? List.of() : image.backedUp(group);
+  }
+
+  /**
+   * Step 1.
+   *
+   * @param published this Raft group in the newest point
+   */
+  public GroupSaved noteOffsets(RoundStep step, PointGroup published) {
+    return report(
+        saved -> {
+          round = 0;
+          commit(List.of());
+          MetadataImage image = log.image();
+          List<PartitionId> ids = backedUp(image);
+          ManifestWriter writer = continueCycle(step, published.getManifest(), ids, image);
+          writer.begin();
+          each(ids, writer).forEach(PartitionBackup::noteOffsets);
+          writer.uploadAbove(context.limits().pageBytes() * 8); // Many groups wait for step 2.
+          round = step.getRound();
+        });
+  }
+
+  private ManifestWriter continueCycle(
+      RoundStep step, Manifest published, List<PartitionId> ids, MetadataImage image) {
+    ManifestWriter writer = manifests;
+    long number = Math.max(step.getPointNumber(), published.getCycle().getNumber());
+    boolean over =
+        writer == null
+            || writer.isOver(SaveLimits.periodMs(image.backup().getKeepMs()))
+            || published.getCycle().getNumber() > writer.cycle().getNumber();
+    over |= lost.takeManifestFlag();
+    try (Snapshot snapshot = log.snapshot()) {
+      for (PartitionId id : ids) {
+        BackupProgress progress = new LogReader(snapshot, id).state().getBackup();
+        if (progress.getRun() == context.run()) {
+          number = Math.max(number, progress.getCycle().getNumber());
+        }
+        PartitionBackup known = partitions.get(id);
+        over |=
+            writer != null
+                && known != null
+                && known.begun
+                && !progress.getCycle().equals(writer.cycle());
+      }
+    }
+    if (writer == null || over) {
+      Cycle cycle =
+          Cycle.newBuilder().setNumber(number).setRandom(context.random().getAsLong()).build();
+      writer = new ManifestWriter(context, raftGroup, cycle);
+      manifests = writer;
+      partitions.clear();
+    } else if (published.equals(writer.finished())) {
+      partitions.values().forEach(one -> one.publishedEnd = one.listedEnd());
+    }
+    return writer;
+  }
+
+  private List<PartitionBackup> each(List<PartitionId> ids, ManifestWriter writer) {
+    Set<PartitionId> present = Set.copyOf(ids);
+    partitions.keySet().retainAll(present);
+    accounted.keySet().retainAll(present);
+    for (PartitionId id : ids) {
+      partitions.computeIfAbsent(id, any -> new PartitionBackup(id, log, writer, context.limits()));
+    }
+    return new ArrayList<>(partitions.values());
+  }
+
+  /**
+   * Step 2. If the time runs out before all segments are uploaded, it writes no manifest, and the
+   * next round continues.
+   */
+  public GroupSaved saveEvents(RoundStep step, BooleanSupplier inTime) {
+    return report(
+        saved -> {
+          ManifestWriter writer = manifests;
+          if (writer == null || round != step.getRound()) {
+            throw FlotillaException.notLeader("its leader has changed during the round", null);
+          }
+          round = 0;
+          MetadataImage image = log.image();
+          List<PartitionBackup> all = each(backedUp(image), writer);
+          begin(all, writer.cycle(), image);
+          all.forEach(PartitionBackup::cut);
+          saved.setMissedEvents(countMissed(all));
+          saved.setWaitingBytes(all.stream().mapToLong(PartitionBackup::waitingBytes).sum());
+          addSegments(all, writer.cycle(), inTime);
+          for (PartitionBackup one : all) {
+            if (image.isHidden(one.id.topicId())) {
+              one.noteGroups();
+            }
+            one.addToManifest();
+          }
+          Manifest manifest = writer.finish();
+          all.forEach(one -> accounted.merge(one.id, one.listedEnd(), Math::max));
+          RaftGroupInfo group = image.group(raftGroup);
+          saved
+              .getGroupBuilder()
+              .setManifest(manifest)
+              .setRecoveries(group == null ? 0 : group.recoveries());
+        });
+  }
+
+  /** Commits an entry in any case, so that the cut has all that was acknowledged. */
+  private void begin(List<PartitionBackup> all, Cycle cycle, MetadataImage image) {
+    List<PartitionCommand> commands = new ArrayList<>();
+    for (PartitionBackup one : all) {
+      TopicInfo topic = image.topic(one.id.topicId());
+      if (!one.begun) {
+        commands.add(
+            PartitionCommand.newBuilder()
+                .setPartitionId(one.id.toLong())
+                .setBeginBackup(
+                    BeginBackup.newBuilder()
+                        .setRun(context.run())
+                        .setCycle(cycle)
+                        .setCompacting(
+                            topic != null
+                                && topic.compacts()
+                                && !topic.settings().getRetentionPaused()))
+                .build());
+      }
+    }
+    commit(commands);
+    all.forEach(one -> one.begun = true);
+  }
+
+  private long countMissed(List<PartitionBackup> all) {
+    long missed = 0;
+    for (PartitionBackup one : all) {
+      PartitionState state = one.read((reader, now) -> now);
+      long start = state.getLogStartOffset();
+      long safe =
+          Math.max(accounted.getOrDefault(one.id, start), state.getBackup().getSavedOffset());
+      missed += state.getImporting() ? 0 : Math.max(0, start - safe);
+      accounted.put(one.id, Math.max(safe, start));
+    }
+    return missed;
+  }
+
+  private void addSegments(List<PartitionBackup> all, Cycle cycle, BooleanSupplier inTime) {
+    SegmentWriter segments = new SegmentWriter(context, raftGroup, cycle, this::commit);
+    List<PartitionBackup> turns = new ArrayList<>(all);
+    Collections.rotate(turns, rounds++); // A partition with a backlog must not always go first.
+    List<PartitionBackup> done =
+        turns.stream().filter(one -> one.addSegments(segments, inTime)).toList();
+    segments.finish();
+    done.forEach(PartitionBackup::segmentsAdded);
+    if (done.size() < all.size()) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE, "its events are still being uploaded");
+    }
+  }
+
+  /** Replaces one segment, if one should be. Returns whether there may be more to do. */
+  public boolean maintain() {
+    ManifestWriter writer = manifests;
+    return writer != null
+        && round == 0 // Step 2 must not wait.
+        && rewrites.step(
+            partitions, new SegmentWriter(context, raftGroup, writer.cycle(), this::commit));
+  }
+
+  /** After an unknown outcome, a command may still be applied. A new cycle rejects it. */
+  private void commit(List<PartitionCommand> commands) {
+    ManifestWriter writer = manifests;
+    manifests = commands.isEmpty() ? writer : null;
+    List<AppendOutcome> outcomes = log.commit(commands);
+    for (int i = 0; i < outcomes.size(); i++) {
+      ErrorReason error = outcomes.get(i).getError();
+      if (error != ErrorReason.ERROR_REASON_UNSPECIFIED) {
+        String name = log.image().nameOf(PartitionId.of(commands.get(i).getPartitionId()));
+        throw new FlotillaException(
+            error,
+            error == ErrorReason.ERROR_REASON_OFFSET_NOT_AVAILABLE
+                ? "the first upload waits for the compaction of " + name
+                : name
+                    + " has rejected a command of the backup. If this persists, run flotilla"
+                    + " backup stop, and then flotilla backup start");
+      }
+    }
+    manifests = writer;
+  }
+
+  private GroupSaved report(Consumer<GroupSaved.Builder> step) {
+    GroupSaved.Builder saved = GroupSaved.newBuilder();
+    saved.getGroupBuilder().setRaftGroup(raftGroup);
+    try {
+      step.accept(saved);
+    } catch (FlotillaException why) {
+      saved.setError(why.reason()).setMessage(String.valueOf(why.getMessage()));
+    }
+    return saved
+        .addAllLostSegments(lost.describe(raftGroup, context.folder(), log.image()))
+        .build();
+  }
+}

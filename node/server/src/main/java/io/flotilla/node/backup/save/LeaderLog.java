@@ -1,0 +1,32 @@
+package io.flotilla.node.backup.save;
+
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.store.Snapshot;
+import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.PartitionCommand;
+import java.util.List;
+
+/** One leadership of a Raft group, as the backup uses it. Thread-safe. */
+public interface LeaderLog {
+
+  /** This node's metadata. */
+  MetadataImage image();
+
+  /**
+   * Commits commands in order, and returns their outcomes. Even without commands it commits an
+   * entry. That proves the leadership, and that all acknowledged writes are applied here. Blocks.
+   *
+   * @throws io.flotilla.node.model.FlotillaException if the outcome is not known
+   */
+  List<AppendOutcome> commit(List<PartitionCommand> commands);
+
+  /** The applied state. It must be closed before any request to the bucket. */
+  Snapshot snapshot();
+
+  /** Stops or resumes the compaction of a partition. A stop ends by itself after a while. */
+  void holdCompaction(PartitionId partition, boolean hold);
+
+  /** Reports that this replica's rows of a partition are corrupt. */
+  void corrupt(PartitionId partition);
+}

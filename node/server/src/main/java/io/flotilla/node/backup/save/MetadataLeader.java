@@ -1,0 +1,30 @@
+package io.flotilla.node.backup.save;
+
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.proto.internal.v1.CollectGroup;
+import io.flotilla.proto.internal.v1.GroupSaved;
+import io.flotilla.proto.internal.v1.RoundStep;
+import io.flotilla.proto.state.v1.AlterBackup;
+import io.flotilla.proto.state.v1.PointWriters;
+import java.util.List;
+
+/** One leadership of the metadata, as the backup uses it. Thread-safe; the calls block. */
+public interface MetadataLeader {
+
+  MetadataImage image();
+
+  /** The applied state of the points that this cluster has begun. */
+  PointWriters writers();
+
+  /** Commits a change. Throws if it is rejected, or if the leadership has ended. */
+  void commit(AlterBackup change);
+
+  /** Runs step 1 on the leaders of the step's Raft groups. Returns a result for each. */
+  List<GroupSaved> noteOffsets(RoundStep step);
+
+  /** Runs step 2 likewise. */
+  List<GroupSaved> saveEvents(RoundStep step);
+
+  /** Runs a {@link GroupCollector} on the leader of a Raft group. */
+  void collect(CollectGroup task);
+}

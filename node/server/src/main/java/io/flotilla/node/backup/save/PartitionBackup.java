@@ -1,0 +1,288 @@
+package io.flotilla.node.backup.save;
+
+import com.google.common.collect.Iterables;
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
+import io.flotilla.batch.BatchOffsets;
+import io.flotilla.node.backup.format.SegmentFile;
+import io.flotilla.node.core.group.SavedGroups;
+import io.flotilla.node.core.log.Histories;
+import io.flotilla.node.core.log.KeyPrefix;
+import io.flotilla.node.core.log.LogReader;
+import io.flotilla.node.core.log.OffsetRows;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.store.Snapshot;
+import io.flotilla.node.store.View;
+import io.flotilla.proto.state.v1.ImportBatches;
+import io.flotilla.proto.state.v1.ManifestEntry;
+import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.SavedLog;
+import io.flotilla.proto.state.v1.Segment;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.StoredBatch;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Backs one partition up during one cycle, and remembers what its manifests have said. Each read
+ * takes a new snapshot, and closes it before an upload. So a slow bucket never keeps deleted rows
+ * on the disk. Confined to one thread at a time.
+ */
+final class PartitionBackup {
+
+  private static final int SEGMENTS_A_PAGE = 1_000;
+
+  final PartitionId id;
+  private final LeaderLog log;
+  private final ManifestWriter manifests;
+  private final SaveLimits limits;
+
+  /** Whether the cycle has begun in the partition's log. */
+  boolean begun;
+
+  /** The log's end in the last manifest that a point is known to name. */
+  long publishedEnd;
+
+  // The state at the start of step 2. The round backs up all events below its end.
+  private PartitionState cut = PartitionState.getDefaultInstance();
+  // The log's appended bytes when segments last had all of it; -1 = not in this cycle.
+  private long savedBytes = -1;
+  // What the finished manifests have said.
+  private @Nullable SavedLog listed;
+  private @Nullable HashCode listedOffsets;
+  private @Nullable HashCode listedGroups;
+  // The segments below the first of these offsets, and from the second on, may be new to them.
+  private long replacedBelow;
+  private long addedFrom;
+
+  PartitionBackup(PartitionId id, LeaderLog log, ManifestWriter manifests, SaveLimits limits) {
+    this.id = id;
+    this.log = log;
+    this.manifests = manifests;
+    this.limits = limits;
+  }
+
+  /** Reads from one snapshot. Fails if another leader has begun a cycle, or the rows are gone. */
+  <T> T read(BiFunction<LogReader, PartitionState, T> reading) {
+    try (Snapshot snapshot = log.snapshot()) {
+      LogReader reader = new LogReader(snapshot, id);
+      PartitionState state = reader.state();
+      if (!state.getBackup().getCycle().equals(manifests.cycle())) {
+        throw FlotillaException.notLeader(log.image().nameOf(id) + " has left this node", null);
+      }
+      return reading.apply(reader, state);
+    } catch (FlotillaException e) {
+      if (e.reason() == ErrorReason.ERROR_REASON_CORRUPT_DATA) {
+        log.corrupt(id);
+      }
+      throw e;
+    }
+  }
+
+  /** Step 1: adds the committed offsets to the manifest, if they have changed. */
+  void noteOffsets() {
+    HashCode now =
+        addIfChanged(
+            listedOffsets,
+            (view, after) ->
+                ManifestEntry.newBuilder()
+                    .setOffsets(OffsetRows.page(view, id, after, limits.pageBytes())));
+    manifests.whenFinished(() -> listedOffsets = now);
+  }
+
+  /**
+   * Adds a coordinator's consumer groups, if they have changed. They are read after all offsets.
+   */
+  void noteGroups() {
+    HashCode now =
+        addIfChanged(
+            listedGroups,
+            (view, after) -> {
+              long place = KeyPrefix.of(view, id).number();
+              return ManifestEntry.newBuilder()
+                  .setGroups(SavedGroups.page(view, place, after, limits.pageBytes()));
+            });
+    manifests.whenFinished(() -> listedGroups = now);
+  }
+
+  private HashCode addIfChanged(
+      @Nullable HashCode before, BiFunction<View, String, ManifestEntry.Builder> pages) {
+    return before != null && before.equals(visit(pages, page -> {}))
+        ? before
+        : visit(pages, page -> manifests.add(id, page));
+  }
+
+  /** Passes all pages on, and returns their hash. */
+  private HashCode visit(
+      BiFunction<View, String, ManifestEntry.Builder> pages, Consumer<ManifestEntry.Builder> each) {
+    Hasher hash = Hashing.sha256().newHasher();
+    String after = "";
+    do {
+      ManifestEntry.Builder page;
+      try (Snapshot snapshot = log.snapshot()) {
+        page = pages.apply(snapshot, after);
+      }
+      hash.putBytes(page.build().toByteArray());
+      after =
+          page.hasOffsets() ? page.getOffsets().getLastGroup() : page.getGroups().getLastGroup();
+      each.accept(page);
+    } while (!after.isEmpty());
+    return hash.hash();
+  }
+
+  /** Step 2 begins: sets the end up to which this round backs up. */
+  void cut() {
+    cut = read((reader, state) -> state);
+  }
+
+  /** The approximate bytes that no segment had when the step began. */
+  long waitingBytes() {
+    return Math.max(0, cut.getStoredBytes() - cut.getBackup().getSegmentBytes());
+  }
+
+  /**
+   * Uploads segments up to the cut, if enough waits or the cycle is new.
+   *
+   * @return false if the time ran out before that
+   */
+  boolean addSegments(SegmentWriter segments, BooleanSupplier inTime) {
+    if (savedBytes >= 0 && cut.getAppendedBytes() - savedBytes < limits.dueBytes()) {
+      return true;
+    }
+    long end = cut.getNextOffset();
+    long next = cut.getBackup().getSavedOffset();
+    for (boolean first = true; Math.max(next, cut.getLogStartOffset()) < end; first = false) {
+      if (!inTime.getAsBoolean()) {
+        return false;
+      }
+      next = addSegment(segments, next, first);
+    }
+    return true;
+  }
+
+  /** All segments up to the cut are committed. */
+  void segmentsAdded() {
+    if (savedBytes < 0 || cut.getAppendedBytes() - savedBytes >= limits.dueBytes()) {
+      savedBytes = cut.getAppendedBytes();
+    }
+  }
+
+  /** A segment, and the state of the log from which it was read. */
+  record Read(SegmentFile file, PartitionState state) {}
+
+  private long addSegment(SegmentWriter segments, long next, boolean first) {
+    Read read =
+        read(
+            (reader, state) -> {
+              long start = state.getLogStartOffset();
+              Segment last = first && next > start ? reader.segments().at(next - 1) : null;
+              long from = last != null && mayExtend(last, state) ? last.getFirstOffset() : next;
+              SegmentFile file = new SegmentFile(Math.max(from, start), limits.blockBytes());
+              file.addFrom(reader, next, Long.MAX_VALUE);
+              file.addFrom(reader, cut.getNextOffset(), limits.segmentBytes());
+              return new Read(file, state);
+            });
+    if (read.state().getLogStartOffset() < cut.getNextOffset()) {
+      addedFrom = Math.min(addedFrom, read.file().describe().getFirstOffset());
+      segments.add(id, read.file(), read.state());
+    }
+    return read.file().end();
+  }
+
+  private boolean mayExtend(Segment last, PartitionState state) {
+    return last.getBytes() < limits.blockBytes()
+        && last.getRemovedEvents() == state.getCompaction().getRemovedEvents();
+  }
+
+  /** The next manifest must list the segments below this offset again. */
+  void replacing(long end) {
+    replacedBelow = Math.max(replacedBelow, end);
+  }
+
+  /** Adds the new segments to the manifest, then the batches after them, then the log's bounds. */
+  void addToManifest() {
+    listSegments(0, Math.min(replacedBelow, addedFrom));
+    listSegments(addedFrom, Long.MAX_VALUE);
+    long next = listed == null ? 0 : listed.getEndOffset();
+    while (true) {
+      long from = next;
+      ManifestEntry.Builder entry = read((reader, state) -> tailOrBounds(reader, state, from));
+      if (entry.hasLog()) {
+        addBounds(entry.getLog());
+        return;
+      }
+      next = entry.getTail().getEndOffset();
+      manifests.add(id, entry);
+    }
+  }
+
+  private void listSegments(long from, long end) {
+    for (long next = from; next < end; ) {
+      long first = next;
+      List<Segment> page =
+          read((reader, state) -> reader.segments().within(first, end, SEGMENTS_A_PAGE));
+      for (Segment one : page) {
+        manifests.add(id, ManifestEntry.newBuilder().setSegment(one.toBuilder().clearBlocks()));
+      }
+      next = page.size() < SEGMENTS_A_PAGE ? end : Iterables.getLast(page).getEndOffset();
+    }
+  }
+
+  /**
+   * Compaction removes an event because of a later one. So the manifest must reach as far as
+   * compaction has read, even beyond the cut. Its end is always the end of a batch.
+   */
+  private ManifestEntry.Builder tailOrBounds(LogReader reader, PartitionState state, long next) {
+    long start = state.getLogStartOffset();
+    long from = Math.max(next, state.getBackup().getSavedOffset());
+    long end =
+        Math.max(from, Math.max(cut.getNextOffset(), state.getCompaction().getIndexedOffset()));
+    end = start > end ? state.getNextOffset() : end;
+    from = Math.max(from, start);
+    if (from < end) {
+      List<StoredBatch> batches = reader.read(from, end, limits.blockBytes());
+      return ManifestEntry.newBuilder()
+          .setTail(
+              ImportBatches.newBuilder()
+                  .setFromOffset(from)
+                  .setEndOffset(
+                      batches.isEmpty() ? end : BatchOffsets.next(Iterables.getLast(batches)))
+                  .addAllBatches(batches));
+    }
+    return ManifestEntry.newBuilder()
+        .setLog(
+            SavedLog.newBuilder()
+                .setLogStartOffset(start)
+                .setEndOffset(end)
+                .setStoredBytes(state.getStoredBytes())
+                .setHistories(new Histories(id, reader.histories().list(), end).begun())
+                .setClockAheadBelowOffset(state.getClockAheadBelowOffset())
+                .setClockAheadUntilUnixMs(state.getClockAheadUntilUnixMs()));
+  }
+
+  private void addBounds(SavedLog now) {
+    SavedLog before = listed;
+    if (!now.equals(before)) {
+      boolean same = before != null && before.getHistories().equals(now.getHistories());
+      manifests.add(
+          id,
+          ManifestEntry.newBuilder().setLog(same ? now.toBuilder().clearHistories().build() : now));
+    }
+    manifests.whenFinished(
+        () -> {
+          listed = now;
+          replacedBelow = 0;
+          addedFrom = Long.MAX_VALUE;
+        });
+  }
+
+  /** The log's end in the last finished manifest. */
+  long listedEnd() {
+    return listed == null ? 0 : listed.getEndOffset();
+  }
+}

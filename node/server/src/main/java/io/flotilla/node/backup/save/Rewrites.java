@@ -1,0 +1,202 @@
+package io.flotilla.node.backup.save;
+
+import static java.util.Objects.requireNonNull;
+
+import io.flotilla.node.backup.format.SegmentFile;
+import io.flotilla.node.core.log.LogReader;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.Segment;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replaces segments that are lost, or that hold events which the log no longer has. Confined to one
+ * thread at a time.
+ *
+ * <p>A segment is stale if compaction has removed events of its partition since it was read. It may
+ * hold a tombstone that its replacement lacks. So stale segments are replaced from the first one
+ * on, while compaction waits. And a point must have named each one before, so that a standby sees
+ * its tombstones.
+ */
+final class Rewrites {
+
+  private static final int MERGED_MAX = 1_000;
+  private static final long CHECK_MS_MAX = 60_000;
+
+  private final SaveContext context;
+  private final LeaderLog log;
+  private final LostSegments lost;
+
+  /** Segments that should go. */
+  private final Deque<LostSegments.Lost> unwanted = new ArrayDeque<>();
+
+  /** When all segments of a partition were last looked at, by the monotonic clock. */
+  private final Map<PartitionId, Long> scannedNanos = new HashMap<>();
+
+  private long checkedNanos;
+
+  Rewrites(SaveContext context, LeaderLog log, LostSegments lost) {
+    this.context = context;
+    this.log = log;
+    this.lost = lost;
+    this.checkedNanos = context.time().nanos();
+  }
+
+  /** Uploads one segment at most. Returns whether there is more to do. */
+  boolean step(Map<PartitionId, PartitionBackup> partitions, SegmentWriter segments) {
+    if (unwanted.isEmpty()) {
+      unwanted.addAll(lost.all());
+      check(partitions);
+    }
+    LostSegments.Lost next = unwanted.peek();
+    if (next == null) {
+      return false;
+    }
+    PartitionBackup partition = partitions.get(next.partition());
+    if (partition != null && !partition.begun) {
+      return false;
+    }
+    boolean gone =
+        partition == null || !partition.read((reader, state) -> isListed(reader, next.segment()));
+    if (gone) {
+      lost.remove(next.segment());
+    } else if (replaceTowards(next.segment(), requireNonNull(partition), segments)) {
+      return true;
+    }
+    log.holdCompaction(next.partition(), false);
+    unwanted.remove();
+    return !unwanted.isEmpty();
+  }
+
+  private static boolean isListed(LogReader reader, Segment segment) {
+    Segment now = reader.segments().at(segment.getEndOffset() - 1);
+    return now != null && now.getRandom() == segment.getRandom();
+  }
+
+  private long elapsedMs(long sinceNanos) {
+    return TimeUnit.NANOSECONDS.toMillis(context.time().nanos() - sinceNanos);
+  }
+
+  private void check(Map<PartitionId, PartitionBackup> partitions) {
+    long keepMs = log.image().backup().getKeepMs();
+    long periodMs = SaveLimits.periodMs(keepMs);
+    if (elapsedMs(checkedNanos) < Math.min(CHECK_MS_MAX, periodMs / 4)) {
+      return;
+    }
+    checkedNanos = context.time().nanos();
+    scannedNanos.keySet().retainAll(partitions.keySet());
+    for (PartitionBackup one : partitions.values()) {
+      if (one.publishedEnd > 0) {
+        Long scanned = scannedNanos.get(one.id);
+        boolean scan = scanned == null || elapsedMs(scanned) >= periodMs / 4;
+        scannedNanos.put(one.id, scanned == null || scan ? checkedNanos : scanned);
+        Segment last = one.read((reader, state) -> lastUnwanted(reader, state, one, scan, keepMs));
+        if (last != null) {
+          unwanted.add(new LostSegments.Lost(one.id, last));
+        }
+      }
+    }
+  }
+
+  /**
+   * Stale segments go when half of all bytes is garbage, or when one is as old as the window. The
+   * first segment goes when it has trimmed batches, and is not new.
+   */
+  private @Nullable Segment lastUnwanted(
+      LogReader reader,
+      PartitionState state,
+      PartitionBackup partition,
+      boolean scan,
+      long keepMs) {
+    long nowMs = context.time().unixMs();
+    boolean wasteful = state.getBackup().getSegmentBytes() > 2 * state.getStoredBytes();
+    List<Segment> stale = new ArrayList<>(); // The oldest and the last one.
+    if (state.hasCompaction() && (wasteful || scan)) {
+      reader
+          .segments()
+          .visit(
+              0,
+              one -> {
+                boolean published = one.getEndOffset() <= partition.publishedEnd;
+                if (published && isStale(one, state)) {
+                  boolean older =
+                      stale.isEmpty() || one.getCreatedUnixMs() < stale.get(0).getCreatedUnixMs();
+                  Segment oldest = older ? one : stale.get(0);
+                  stale.clear();
+                  stale.addAll(List.of(oldest, one));
+                }
+                return published;
+              });
+    }
+    if (!stale.isEmpty() && (wasteful || stale.get(0).getCreatedUnixMs() < nowMs - keepMs)) {
+      return stale.get(1);
+    }
+    Segment first = scan ? reader.segments().at(state.getLogStartOffset()) : null;
+    return first != null
+            && first.getCreatedUnixMs() < nowMs - SaveLimits.periodMs(keepMs) / 2
+            && first.getFirstOffset() < reader.firstKept()
+        ? first
+        : null;
+  }
+
+  private static boolean isStale(Segment segment, PartitionState state) {
+    return segment.getRemovedEvents() != state.getCompaction().getRemovedEvents();
+  }
+
+  /**
+   * Replaces the target, or the first segments that must go before it. False if none may go yet.
+   */
+  private boolean replaceTowards(
+      Segment target, PartitionBackup partition, SegmentWriter segments) {
+    PartitionBackup.Read read =
+        partition.read(
+            (reader, state) -> {
+              SegmentFile file = replacement(reader, state, target, partition.publishedEnd);
+              return new PartitionBackup.Read(file, state);
+            });
+    long end = read.file().end();
+    if (end <= read.file().describe().getFirstOffset()) {
+      return false;
+    }
+    log.holdCompaction(partition.id, end < target.getEndOffset());
+    partition.replacing(end);
+    segments.add(partition.id, read.file(), read.state());
+    segments.finish();
+    return true;
+  }
+
+  private SegmentFile replacement(
+      LogReader reader, PartitionState state, Segment target, long publishedEnd) {
+    long start = state.getLogStartOffset();
+    boolean stale = isStale(target, state);
+    List<Segment> old = new ArrayList<>();
+    reader
+        .segments()
+        .visit(
+            stale ? start : Math.max(start, target.getFirstOffset()),
+            one -> {
+              boolean within = one.getEndOffset() <= target.getEndOffset();
+              if (within && (!stale || !old.isEmpty() || isStale(one, state))) {
+                old.add(one);
+              }
+              return within && old.size() < MERGED_MAX;
+            });
+    long from = old.isEmpty() ? start : Math.max(start, old.get(0).getFirstOffset());
+    SegmentFile file = new SegmentFile(from, context.limits().blockBytes());
+    for (Segment one : old) {
+      if (file.bytes() >= context.limits().dueBytes()
+          || (stale && one.getEndOffset() > publishedEnd)) {
+        break;
+      }
+      file.addFrom(reader, one.getEndOffset(), Long.MAX_VALUE);
+    }
+    return file;
+  }
+}

@@ -1,0 +1,325 @@
+package io.flotilla.node.backup.save;
+
+import io.flotilla.node.backup.format.BackupFolder;
+import io.flotilla.node.backup.format.ObjectNames;
+import io.flotilla.node.backup.format.PointList;
+import io.flotilla.node.backup.format.PointName;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.internal.v1.GroupSaved;
+import io.flotilla.proto.internal.v1.RoundStep;
+import io.flotilla.proto.state.v1.AlterBackup;
+import io.flotilla.proto.state.v1.Catalog;
+import io.flotilla.proto.state.v1.CatalogId;
+import io.flotilla.proto.state.v1.CatalogTopic;
+import io.flotilla.proto.state.v1.Cycle;
+import io.flotilla.proto.state.v1.Manifest;
+import io.flotilla.proto.state.v1.Point;
+import io.flotilla.proto.state.v1.PointGroup;
+import io.flotilla.proto.state.v1.PointWriter;
+import io.flotilla.proto.state.v1.PointWriters;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the rounds of the backup, during one leadership of the metadata and one run. A round asks
+ * all Raft groups for their committed offsets, and only then for their events. So a worker's input
+ * never counts as done while its output is missing. If anything has changed, it writes a point.
+ * Confined to one thread; blocks.
+ */
+public final class Rounds {
+
+  /**
+   * What a round has achieved.
+   *
+   * @param point the newest point; null if there is none
+   * @param content that point
+   * @param topicIds its topics
+   * @param current the Raft groups of which it has all that was acknowledged before the round
+   * @param results those of the Raft groups that were asked
+   * @param problem why no point was written; null if one was, or none was needed
+   * @param whole whether the point has all that was acknowledged before the round
+   */
+  public record Result(
+      long beganUnixMs,
+      @Nullable PointName point,
+      Point content,
+      Set<Long> topicIds,
+      Set<Long> current,
+      List<GroupSaved> results,
+      @Nullable FlotillaException problem,
+      boolean whole) {}
+
+  private final SaveContext context;
+  private final MetadataLeader leader;
+  private final Catalogs catalogs;
+  private final long writer;
+
+  /** When each Raft group's manifest was last current. */
+  private final Map<Long, Long> currentUnixMs = new HashMap<>();
+
+  private boolean opened;
+  private long nextNumber;
+  private @Nullable PointName newest;
+  private Point point = Point.getDefaultInstance();
+  private Catalog catalog = Catalog.getDefaultInstance();
+  private volatile @Nullable PointName oldest;
+
+  public Rounds(SaveContext context, MetadataLeader leader, Catalogs catalogs) {
+    this.context = context;
+    this.leader = leader;
+    this.catalogs = catalogs;
+    this.writer = context.random().getAsLong();
+  }
+
+  /** The oldest point, as far as it is known. Any thread may call it. */
+  public @Nullable PointName oldest() {
+    return oldest;
+  }
+
+  /** Takes the oldest point that the collector has left. Any thread may call it. */
+  public void collected(PointName kept) {
+    oldest = kept;
+  }
+
+  /**
+   * Runs a round.
+   *
+   * @param always write a point even if nothing has changed
+   */
+  public Result run(boolean always) {
+    long began = context.time().unixMs();
+    Map<Long, GroupSaved> results = new TreeMap<>();
+    Map<Long, PointGroup> groups = new TreeMap<>();
+    FlotillaException problem = null;
+    try {
+      if (!opened) {
+        open();
+      }
+      MetadataImage asked = ask(results);
+      asked.groups().values().forEach(one -> groups.put(one.group(), entry(one, asked, results)));
+      if (always || hasChanged(groups)) {
+        write(began, groups, asked.nextGroup());
+      }
+    } catch (FlotillaException why) {
+      problem = why;
+    }
+    Set<Long> current = new HashSet<>();
+    for (PointGroup saved : point.getGroupsList()) {
+      if (saved.getBehindSinceUnixMs() == 0 && saved.equals(groups.get(saved.getRaftGroup()))) {
+        current.add(saved.getRaftGroup());
+        currentUnixMs.put(saved.getRaftGroup(), began);
+      }
+    }
+    return new Result(
+        began,
+        newest,
+        point,
+        catalog.getTopicsList().stream().map(CatalogTopic::getTopicId).collect(Collectors.toSet()),
+        current,
+        List.copyOf(results.values()),
+        problem,
+        problem == null && current.size() == groups.size());
+  }
+
+  /** Continues after the points that exist, also after those of a copy of this cluster. */
+  private void open() {
+    BackupFolder folder = context.folder();
+    PointWriters history = leader.writers();
+    PointName uploaded = PointName.parse(history.getUploadedPoint());
+    PointList points =
+        PointList.of(
+            folder, uploaded == null ? 0 : uploaded.number(), one -> one.belongsTo(history));
+    PointName foreign = points.foreignTo(history);
+    if (foreign != null && leader.image().backup().getForeignPoint().isEmpty()) {
+      leader.commit(change().setForeignPoint(foreign.toString()).build());
+    }
+    PointName last = points.newest();
+    nextNumber = Math.max(last == null ? 1 : last.number() + 1, history.getCheckedFrom());
+    history
+        .getWritersList()
+        .forEach(one -> nextNumber = Math.max(nextNumber, one.getLastNumber() + 1));
+    folder.points(
+        0,
+        (first, modified) -> {
+          oldest = first;
+          return false;
+        });
+    for (PointName own : points.candidates()) {
+      if (continueAfter(own)) {
+        break;
+      }
+    }
+    opened = true;
+  }
+
+  /** A damaged point must not stop the backup. */
+  private boolean continueAfter(PointName name) {
+    try {
+      Point last = context.folder().point(name);
+      catalog = context.folder().catalog(last);
+      point = last;
+      newest = name;
+      return true;
+    } catch (FlotillaException why) {
+      if (!BackupFolder.isDamage(why)) {
+        throw why;
+      }
+      return false;
+    }
+  }
+
+  private AlterBackup.Builder change() {
+    return AlterBackup.newBuilder().setRun(context.run());
+  }
+
+  /** Runs both steps. Returns the metadata as of the start of the second one. */
+  private MetadataImage ask(Map<Long, GroupSaved> results) {
+    MetadataImage before = leader.image();
+    RoundStep.Builder step =
+        RoundStep.newBuilder()
+            .setRun(context.run())
+            .setRound(context.random().getAsLong() | 1)
+            .setPointNumber(nextNumber);
+    before.groups().values().stream()
+        .filter(group -> !before.backedUp(group).isEmpty())
+        .forEach(group -> step.addGroups(published(group.group())));
+    leader
+        .noteOffsets(step.build())
+        .forEach(one -> results.put(one.getGroup().getRaftGroup(), one));
+    MetadataImage asked = leader.image();
+    step.clearGroups();
+    results.values().stream()
+        .filter(one -> one.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED)
+        .forEach(one -> step.addGroups(one.getGroup()));
+    leader.saveEvents(step.build()).forEach(one -> results.put(one.getGroup().getRaftGroup(), one));
+    results.keySet().retainAll(asked.groups().keySet());
+    currentUnixMs.keySet().retainAll(asked.groups().keySet());
+    return asked;
+  }
+
+  private PointGroup published(long raftGroup) {
+    return point.getGroupsList().stream()
+        .filter(one -> one.getRaftGroup() == raftGroup)
+        .findFirst()
+        .orElse(PointGroup.newBuilder().setRaftGroup(raftGroup).build());
+  }
+
+  /** A Raft group in the next point. If it is behind, it keeps its last manifest. */
+  private PointGroup entry(
+      RaftGroupInfo group, MetadataImage asked, Map<Long, GroupSaved> results) {
+    long number = group.group();
+    PointGroup before = published(number);
+    if (asked.backedUp(group).isEmpty()) {
+      results.remove(number);
+      // An empty cycle lets the collector delete the earlier ones.
+      boolean wasEmpty = before.hasManifest() && before.getManifest().getParts() == 0;
+      Cycle cycle =
+          wasEmpty
+              ? before.getManifest().getCycle()
+              : Cycle.newBuilder().setNumber(nextNumber).build();
+      return PointGroup.newBuilder()
+          .setRaftGroup(number)
+          .setRecoveries(group.recoveries())
+          .setManifest(Manifest.newBuilder().setCycle(cycle))
+          .build();
+    }
+    GroupSaved result =
+        results.computeIfAbsent(
+            number,
+            any ->
+                GroupSaved.newBuilder()
+                    .setGroup(before)
+                    .setError(ErrorReason.ERROR_REASON_LEADER_UNKNOWN)
+                    .setMessage("it got its first partitions during the round")
+                    .build());
+    if (result.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED) {
+      return result.getGroup();
+    }
+    long since =
+        !before.hasManifest()
+            ? -1
+            : before.getBehindSinceUnixMs() != 0
+                ? before.getBehindSinceUnixMs()
+                : currentUnixMs.getOrDefault(number, point.getBeganUnixMs());
+    return before.toBuilder().setBehindSinceUnixMs(since).build();
+  }
+
+  /** That a Raft group has fallen behind is no reason for a point. That it has caught up is. */
+  private boolean hasChanged(Map<Long, PointGroup> groups) {
+    Set<PointGroup> before = Set.copyOf(point.getGroupsList());
+    PointName last = newest;
+    return last == null
+        || point.getRun() != context.run()
+        || context.time().unixMs() - last.endedUnixMs()
+            > SaveLimits.periodMs(leader.image().backup().getKeepMs())
+        || groups.values().stream()
+            .anyMatch(one -> one.getBehindSinceUnixMs() == 0 && !before.contains(one))
+        || (!last.whole()
+            && groups.values().stream().allMatch(one -> one.getBehindSinceUnixMs() == 0))
+        || !nextCatalog().equals(catalog);
+  }
+
+  private Catalog nextCatalog() {
+    PointName first = oldest;
+    return catalogs.of(leader.image(), catalog, newest, first == null ? 0 : first.number());
+  }
+
+  /** The metadata is read after a commit. Stale metadata would restore a deleted topic as empty. */
+  private void write(long began, Map<Long, PointGroup> groups, long nextRaftGroup) {
+    long number = Math.max(nextNumber, leader.writers().getCheckedFrom());
+    nextNumber = number + 1;
+    String parent = newest == null ? "" : newest.toString();
+    leader.commit(
+        change()
+            .setBeginPoint(PointWriter.newBuilder().setId(writer).setLastNumber(number))
+            .setUploadedPoint(parent)
+            .build());
+    Catalog now = nextCatalog();
+    CatalogId id = point.getCatalog();
+    // A catalog that is damaged in the bucket would otherwise spoil all later points.
+    if (!now.equals(catalog) || point.getRun() != context.run() || beginsCycle(groups)) {
+      id = CatalogId.newBuilder().setNumber(number).setRandom(context.random().getAsLong()).build();
+      context.uploads().put(context.folder(), ObjectNames.catalog(id), now.toByteString());
+    }
+    Point next =
+        Point.newBuilder()
+            .setFormat(BackupFolder.FORMAT)
+            .setRun(context.run())
+            .setBeganUnixMs(began)
+            .setParent(parent)
+            .setCatalog(id)
+            .addAllGroups(groups.values())
+            .setNextRaftGroup(nextRaftGroup)
+            .setWriters(leader.writers().toBuilder().clearUploadedPoint())
+            .setIntervalMs(leader.image().backup().getIntervalMs())
+            .build();
+    boolean whole = groups.values().stream().allMatch(one -> one.getBehindSinceUnixMs() == 0);
+    PointName name = new PointName(number, writer, Math.max(began, context.time().unixMs()), whole);
+    context.uploads().put(context.folder(), ObjectNames.point(name), next.toByteString());
+    newest = name;
+    point = next;
+    catalog = now;
+    if (oldest == null) {
+      oldest = name;
+    }
+  }
+
+  private boolean beginsCycle(Map<Long, PointGroup> groups) {
+    return point.getGroupsList().stream()
+        .anyMatch(
+            before -> {
+              PointGroup now = groups.get(before.getRaftGroup());
+              return now != null
+                  && !now.getManifest().getCycle().equals(before.getManifest().getCycle());
+            });
+  }
+}

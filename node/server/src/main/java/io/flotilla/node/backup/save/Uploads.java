@@ -1,0 +1,86 @@
+package io.flotilla.node.backup.save;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.node.backup.format.BackupFolder;
+import io.flotilla.node.backup.format.Waiting;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+
+/** Uploads objects side by side, with a limit on the bytes that they hold. Thread-safe. */
+public final class Uploads {
+
+  /** The most uploads at a time. The executor needs as many threads. */
+  public static final int COUNT_MAX = 16;
+
+  private final Executor threads;
+  private final SaveLimits limits;
+  private final int bytesMax;
+  private final Semaphore room;
+  private final LongAdder objects = new LongAdder();
+  private final LongAdder bytes = new LongAdder();
+
+  public Uploads(Executor threads, SaveLimits limits) {
+    this.threads = threads;
+    this.limits = limits;
+    this.bytesMax = 5 * limits.segmentBytes();
+    this.room = new Semaphore(bytesMax, true);
+  }
+
+  SaveLimits limits() {
+    return limits;
+  }
+
+  /** Waits for room, and starts an upload. A failed upload never cleans up. */
+  Future<Void> start(BackupFolder folder, String name, ByteString message) {
+    int cost = Math.min(bytesMax, Math.max(message.size(), bytesMax / COUNT_MAX));
+    try {
+      if (!room.tryAcquire(cost, limits.uploadWait().toNanos(), TimeUnit.NANOSECONDS)) {
+        throw new FlotillaException(
+            ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE,
+            "earlier uploads to " + folder.url("") + " have not ended");
+      }
+    } catch (InterruptedException e) {
+      throw Waiting.interrupted();
+    }
+    return CompletableFuture.runAsync(
+        () -> {
+          try {
+            folder.put(name, message);
+            objects.increment();
+            bytes.add(message.size());
+          } finally {
+            room.release(cost);
+          }
+        },
+        threads);
+  }
+
+  void await(Future<Void> upload, BackupFolder folder) {
+    Waiting.result(
+        upload,
+        limits.uploadWait(),
+        ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE,
+        "an upload to " + folder.url(""));
+  }
+
+  /** Uploads an object, and waits for it. */
+  void put(BackupFolder folder, String name, ByteString message) {
+    await(start(folder, name, message), folder);
+  }
+
+  /** The objects that were uploaded so far. */
+  public long objects() {
+    return objects.sum();
+  }
+
+  /** Their bytes. */
+  public long bytes() {
+    return bytes.sum();
+  }
+}

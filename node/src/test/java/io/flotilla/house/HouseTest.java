@@ -15,10 +15,11 @@ import com.tngtech.archunit.junit.ArchTests;
  * 6  observe                             → whatever has numbers to tell, the broker too
  * 6  grpc | kafka | http                  → the broker's entry classes; grpc.peer also lower layers
  * 5  broker                               → membership, router, partition, controller, coordinator
- * 4  membership                           → router
+ * 4  membership | backup                  → router; backup also → backup.save, backup.restore
  * 4  router                               → partition, controller, raft
  * 3  coordinator                          → partition
  * 3  partition | controller               → raft, core images and readers, store
+ * 3  backup.save | backup.restore         → backup.format → core, bucket; no threads, no Raft
  * 2  raft                                 → .election, .disk → .ratis → .interceptor → .group
  * 2  raft and the packages in it          → core, store
  * 1  core.log | core.metadata | core.group → store, batch, model

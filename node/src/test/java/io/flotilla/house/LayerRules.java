@@ -133,6 +133,22 @@ final class LayerRules {
           .dependOnClassesThat(resideInAnyPackage(ABOVE_ROUTER, NODE));
 
   @ArchTest
+  static final ArchRule theLogicOfTheBackupKnowsNoNode =
+      noClasses()
+          .that(resideInAPackage(NODE + ".backup.[format|save|restore]"))
+          .should()
+          .dependOnClassesThat(
+              resideInAnyPackage(
+                  RAFT,
+                  PARTITION,
+                  CONTROLLER,
+                  COORDINATOR,
+                  ROUTER,
+                  ABOVE_ROUTER,
+                  NODE,
+                  NODE + ".backup"));
+
+  @ArchTest
   static final ArchRule onlyTheRootUsesObserve =
       noClasses()
           .that()

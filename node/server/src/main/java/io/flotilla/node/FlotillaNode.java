@@ -1,6 +1,8 @@
 package io.flotilla.node;
 
 import io.flotilla.batch.BatchLimits;
+import io.flotilla.node.backup.BackupNode;
+import io.flotilla.node.backup.Backups;
 import io.flotilla.node.broker.Broker;
 import io.flotilla.node.broker.cluster.ClusterDependencies;
 import io.flotilla.node.broker.group.GroupDependencies;
@@ -21,12 +23,9 @@ import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.core.log.LogListener;
 import io.flotilla.node.core.log.PartitionRaftGroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
-import io.flotilla.node.core.metadata.SettingRules;
 import io.flotilla.node.disk.DiskGuard;
 import io.flotilla.node.disk.FullDisks;
-import io.flotilla.node.grpc.GrpcServer;
 import io.flotilla.node.grpc.ServiceHealth;
-import io.flotilla.node.grpc.peer.CoordinatorService;
 import io.flotilla.node.grpc.peer.PeerService;
 import io.flotilla.node.membership.Membership;
 import io.flotilla.node.membership.PeerRaftGroupSource;
@@ -61,7 +60,6 @@ import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.trace.Traces;
-import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
 import java.util.List;
@@ -78,7 +76,6 @@ public final class FlotillaNode implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FlotillaNode.class);
   private static final Duration HAND_OVER_MAX = Duration.ofSeconds(3);
   private static final Duration REPORT_MAX = Duration.ofSeconds(5);
-  private static final Duration DRAIN_MAX = Duration.ofSeconds(6);
 
   private final NodeConfig config;
   private final IdentityFile identityFile;
@@ -99,9 +96,9 @@ public final class FlotillaNode implements AutoCloseable {
   private final PeerReports peers;
   private final Registration registration;
   private final Scrubber scrubber;
+  private final Backups backups;
   private final Broker broker;
-  private final GrpcServer grpc;
-  private final KafkaPorts kafka;
+  private final Listeners listeners;
   private final NodeMeters meters;
   private final MetricsSetup metricsSetup;
   private final Web web;
@@ -207,34 +204,32 @@ public final class FlotillaNode implements AutoCloseable {
     membership.readiness().whenReady(this::becameReady);
     registration =
         new Registration(router, membership.readiness(), config, identity.self(), Version.get());
-    StoredTopicSettings defaults =
-        SettingRules.defaults(config.topics().retentionTime(), config.topics().retentionBytes());
-    cleaner = new LogCleaner(partitions, images::get, defaults, trusted);
+    var parts =
+        new BackupNode(
+            config, router, raft, store, partitions, controller, disks, security.time(), trusted);
+    backups = new Backups(parts);
+    var settings = BrokerSettings.of(config, memory.grpc(config), limits);
+    cleaner =
+        new LogCleaner(partitions, images::get, settings.defaults(), trusted, backups::clusterId);
     traces = Traces.of(config.tracing(), config.id(), Version.get());
     scrubber = new Scrubber(partitionConfig, membership.replicas(), partitions, Time.SYSTEM);
-    var calls = memory.grpc(config);
     var facts = Web.facts(config, leaderChanges, identity, lost);
     broker =
         new Broker(
-            new BrokerSettings(
-                calls,
-                limits,
-                defaults,
-                config.topics().autoCreate(),
-                config.topics().partitions()),
+            settings,
             router,
             new ClusterDependencies(
                 controller, replicas, recovery, identity, peers::silence, diskGuard::status, facts),
             new GroupDependencies(
                 coordinators, partitions, config.groups().offsetRetention(), time),
+            backups,
             security,
             meters,
             traces);
-    var sessions = new CoordinatorService(coordinators, broker.streams());
     var forPeers =
         new PeerService(router, identity, broker.self(), reports, membership, partitions.exports());
-    grpc = new GrpcServer(calls, broker, identity, security, health, List.of(sessions, forPeers));
-    kafka = new KafkaPorts(config, broker, security);
+    var forNodes = Listeners.forNodes(forPeers, coordinators, backups, broker);
+    listeners = new Listeners(config, settings, broker, identity, security, health, forNodes);
     broker.budget().limitBuffers(() -> memory.bufferBytes(config, raft.groups().size()));
     metricsSetup =
         new MetricsSetup(
@@ -258,7 +253,7 @@ public final class FlotillaNode implements AutoCloseable {
             config,
             security,
             broker,
-            grpc::port,
+            listeners.grpc::port,
             () -> stage.obstacle(raft, membership, probe, recovery),
             meters::scrape,
             metricsSetup::partitions);
@@ -296,10 +291,10 @@ public final class FlotillaNode implements AutoCloseable {
     images.listen(partitions::metadataChanged);
     images.listen(coordinators::metadataChanged);
     images.listen(lost::metadataChanged);
+    images.listen(backups::metadataChanged);
     security.start();
     diskGuard.start();
-    grpc.start();
-    kafka.start();
+    listeners.start();
     broker.start();
     web.start();
     MetadataImage known = observer.stored();
@@ -319,15 +314,16 @@ public final class FlotillaNode implements AutoCloseable {
     members.start();
     replicas.start();
     scrubber.start();
+    backups.start();
     stage = Stage.REGISTERING;
     registration.await();
     health.follow(reports.recovery()::obstacle, () -> !raft.divergence().diverged().isEmpty());
-    grpc.ready(true);
+    listeners.grpc.ready(true);
     stage = Stage.SERVING;
     LOG.info(
         "node serves node={} grpc={} cluster={} ms={}",
         config.id(),
-        DisplayFormat.address(config.self().host(), grpc.port()),
+        DisplayFormat.address(config.self().host(), listeners.grpc.port()),
         identity.self().clusterId(),
         (System.nanoTime() - started) / 1_000_000);
   }
@@ -364,15 +360,11 @@ public final class FlotillaNode implements AutoCloseable {
     closing.step(registration::close);
     closing.step(health::close);
     closing.step(web::closeConsole);
-    grpc.ready(false);
+    listeners.grpc.ready(false);
     stage = Stage.LEAVING;
     closing.step(killed ? balancer::close : () -> balancer.handOver(HAND_OVER_MAX));
-    closing.step(broker::leave);
-    closing.step(() -> kafka.shutdown(killed));
-    closing.step(killed ? grpc::cut : () -> grpc.shutdown(DRAIN_MAX));
-    closing.step(broker::close);
-    closing.step(grpc::close);
-    closing.step(kafka::close);
+    listeners.close(killed, closing);
+    closing.step(backups::close);
     closing.step(reports::close);
     closing.step(observer::close);
     closing.step(scrubber::close);

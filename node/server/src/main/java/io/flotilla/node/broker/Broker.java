@@ -1,5 +1,6 @@
 package io.flotilla.node.broker;
 
+import io.flotilla.node.backup.Backups;
 import io.flotilla.node.broker.access.AccessApi;
 import io.flotilla.node.broker.access.Admission;
 import io.flotilla.node.broker.access.Arrival;
@@ -10,6 +11,7 @@ import io.flotilla.node.broker.access.ConsoleLogins;
 import io.flotilla.node.broker.access.Gate;
 import io.flotilla.node.broker.access.JoinApi;
 import io.flotilla.node.broker.access.SecurityReport;
+import io.flotilla.node.broker.backup.BackupApi;
 import io.flotilla.node.broker.cluster.ClusterApi;
 import io.flotilla.node.broker.cluster.ClusterConnectivity;
 import io.flotilla.node.broker.cluster.ClusterDependencies;
@@ -33,6 +35,7 @@ import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.broker.request.CurrentRules;
 import io.flotilla.node.broker.request.PageToken;
 import io.flotilla.node.broker.stream.OpenStreams;
+import io.flotilla.node.broker.topic.BackupFirst;
 import io.flotilla.node.broker.topic.CatalogApi;
 import io.flotilla.node.broker.topic.SelfDescription;
 import io.flotilla.node.broker.topic.TopicApi;
@@ -77,6 +80,7 @@ public final class Broker {
   private final UnclaimedLag unclaimedLag;
 
   private final AccessApi access;
+  private final BackupApi backup;
   private final JoinApi joins;
   private final TopicApi topics;
   private final CatalogApi catalog;
@@ -95,6 +99,7 @@ public final class Broker {
       Router router,
       ClusterDependencies node,
       GroupDependencies grouping,
+      Backups backups,
       NodeSecurity security,
       NodeMeters nodeMeters,
       Traces traces) {
@@ -144,12 +149,19 @@ public final class Broker {
             report,
             Time.SYSTEM);
     ImageWait images = new ImageWait(router.metadataGroup().images(), ownWork);
-    TopicCalls topicCalls = new TopicCalls(router, node.controller(), settings.defaults(), images);
+    TopicCalls topicCalls =
+        new TopicCalls(
+            router,
+            node.controller(),
+            settings.defaults(),
+            images,
+            new BackupFirst(router, backups));
+    backup = new BackupApi(router, backups, secured);
     TopicsOnDemand onDemand =
         new TopicsOnDemand(topicCalls, audit, settings.autoCreate(), settings.partitions());
     topics = new TopicApi(topicCalls, onDemand, pages, self);
     catalog = new CatalogApi(router, settings.defaults(), self);
-    cluster = new ClusterApi(router, settings, node, connectivity, self);
+    cluster = new ClusterApi(router, settings, node, connectivity, self, backups);
     topology = new TopologyApi(router, node, onDemand);
     publish = new PublishApi(router, onDemand, settings, meters, traces);
     read = new ReadApi(router, settings, traces);
@@ -177,6 +189,10 @@ public final class Broker {
 
   public AccessApi access() {
     return access;
+  }
+
+  public BackupApi backup() {
+    return backup;
   }
 
   public JoinApi joins() {

@@ -121,8 +121,10 @@ public final class CoordinatorSet implements AutoCloseable {
   }
 
   private void forgetUnused() {
-    if (time.isAgreed()) {
-      long before = time.unixMs() - retention.toMillis();
+    long before = time.unixMs() - retention.toMillis();
+    MetadataImage now = metadata.get();
+    // The groups of a standby can have no members, so their time begins with its promotion.
+    if (time.isAgreed() && !now.isStandby() && now.backup().getPromotedUnixMs() < before) {
       coordinators.forEach(one -> one.forgetUnused(before));
     }
   }

@@ -11,6 +11,7 @@ import io.flotilla.node.grpc.call.ChargedCall;
 import io.flotilla.node.grpc.call.GrpcStream;
 import io.flotilla.proto.v1.AccessServiceGrpc;
 import io.flotilla.proto.v1.AdminServiceGrpc;
+import io.flotilla.proto.v1.BackupServiceGrpc;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.GroupAdminServiceGrpc;
@@ -62,6 +63,19 @@ final class ClientServices {
             unary(AdminServiceGrpc.getTrimPartitionMethod(), broker.topics()::trimPartition),
             unary(AdminServiceGrpc.getMoveLeaderMethod(), broker.topics()::moveLeader),
             stream(AdminServiceGrpc.getVerifyPartitionMethod(), broker.topics()::verifyPartition)),
+        service(
+            BackupServiceGrpc.getServiceDescriptor(),
+            unary(BackupServiceGrpc.getStartBackupMethod(), broker.backup()::startBackup),
+            unary(BackupServiceGrpc.getStopBackupMethod(), broker.backup()::stopBackup),
+            unary(BackupServiceGrpc.getDescribeBackupMethod(), broker.backup()::describeBackup),
+            unary(BackupServiceGrpc.getBackUpNowMethod(), broker.backup()::backUpNow),
+            unary(BackupServiceGrpc.getListBackupsMethod(), broker.backup()::listBackups),
+            stream(BackupServiceGrpc.getVerifyBackupMethod(), broker.backup()::verifyBackup),
+            unary(BackupServiceGrpc.getAcceptBackupMethod(), broker.backup()::acceptBackup),
+            unary(BackupServiceGrpc.getRestoreTopicMethod(), broker.backup()::restoreTopic),
+            unary(BackupServiceGrpc.getRestoreClusterMethod(), broker.backup()::restoreCluster),
+            unary(BackupServiceGrpc.getListRestoresMethod(), broker.backup()::listRestores),
+            unary(BackupServiceGrpc.getPromoteClusterMethod(), broker.backup()::promoteCluster)),
         service(
             JoinServiceGrpc.getServiceDescriptor(),
             unary(JoinServiceGrpc.getCreateJoinTokenMethod(), broker.joins()::createJoinToken),

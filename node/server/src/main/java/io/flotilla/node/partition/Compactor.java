@@ -52,7 +52,7 @@ final class Compactor {
 
   /** Starts a compaction round, unless one is running or it is not worthwhile. */
   void check(String topic, Partition partition, CompactionRules rules, long nowMs) {
-    CompactionPlan plan = partition.compactionPlan(rules, nowMs);
+    CompactionPlan plan = partition.cleanup().compactionPlan(rules, nowMs);
     Round round = new Round(topic, partition, rules, plan.upTo(), nowMs);
     if (plan.due() && running.putIfAbsent(partition.id(), round) == null) {
       LOG.debug("compaction begins partition={} to={}", partition.id(), plan.upTo());
@@ -68,6 +68,7 @@ final class Compactor {
     var unused =
         round
             .partition
+            .cleanup()
             .compact(round.step())
             .whenCompleteAsync(
                 (more, fault) -> {

@@ -80,7 +80,7 @@ public final class GroupCommitter {
           + COMMAND_OVERHEAD
           + command.getCompact().getBytesMax()
           + (command.hasConsumerGroup() ? CONSUMER_GROUP_BYTES : 0)
-          + (command.hasDrop() ? DROP_BYTES : 0);
+          + (command.hasDrop() || command.hasBeginBackup() ? DROP_BYTES : 0);
     }
   }
 
@@ -209,6 +209,16 @@ public final class GroupCommitter {
       PartitionId partition, ConsumerGroupCommand command, long agreedMs) {
     return submit(
         commandFor(partition).setConsumerGroup(command).setAgreedTimeUnixMs(agreedMs).build());
+  }
+
+  /**
+   * Queues a command of the backup or of a restore. Only imported batches wait for a full disk.
+   * Completes like {@link #append}.
+   */
+  public CompletableFuture<AppendOutcome> backupCommand(PartitionCommand command) {
+    FlotillaException refused =
+        command.getImportBatches().getBatchesCount() > 0 ? rejection.get() : null;
+    return refused == null ? submit(command) : CompletableFuture.failedFuture(refused);
   }
 
   /** Queues the deletion of a partition. Completes like {@link #append}. */

@@ -6,6 +6,9 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.TrustedTime;
+import io.flotilla.proto.state.v1.BackupProgress;
+import io.flotilla.proto.state.v1.EndBackup;
+import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.task.TaskThread;
 import java.time.Duration;
@@ -41,6 +44,7 @@ public final class LogCleaner implements AutoCloseable {
   private final Supplier<MetadataImage> image;
   private final StoredTopicSettings defaults;
   private final TrustedTime time;
+  private final Supplier<String> clusterId;
   private final Compactor compactor;
   private final TaskThread thread =
       new TaskThread("flotilla-cleanup", "retention check failed; retrying");
@@ -53,7 +57,9 @@ public final class LogCleaner implements AutoCloseable {
       PartitionSet partitions,
       Supplier<MetadataImage> image,
       StoredTopicSettings defaults,
-      TrustedTime time) {
+      TrustedTime time,
+      Supplier<String> clusterId) {
+    this.clusterId = clusterId;
     this.partitions = partitions;
     this.image = image;
     this.defaults = defaults;
@@ -78,7 +84,8 @@ public final class LogCleaner implements AutoCloseable {
           now.isPresent()
               ? one.limits
               : new RetentionLimits(RetentionLimits.UNLIMITED, one.limits.bytes());
-      if (now.isPresent()) {
+      endBackup(one.partition);
+      if (now.isPresent() && one.partition.gate().ofWrite() == null) {
         takeBack(one.topic, one.partition, now.getAsLong());
       }
       trim(one.topic, one.partition, limits, now.orElse(0));
@@ -96,15 +103,32 @@ public final class LogCleaner implements AutoCloseable {
       RaftGroupInfo group = topic == null ? null : now.group(topic, partition.id().partition());
       if (topic != null && group != null && partition.leads()) {
         StoredTopicSettings settings = topic.settingsOver(defaults);
-        RetentionLimits limits =
-            topic.deletes()
+        boolean paused = settings.getRetentionPaused();
+        RetentionLimits limits = // A standby takes its log starts from its source.
+            topic.deletes() && !paused && !topic.isRestoring()
                 ? new RetentionLimits(settings.getRetentionMs(), settings.getRetentionBytes())
                 : RetentionLimits.NONE;
-        CompactionRules compaction = topic.compacts() ? rules(settings) : null;
+        CompactionRules compaction = topic.compacts() && !paused ? rules(settings) : null;
         led.add(new Led(topic.name(), partition, group.nodeIds(), limits, compaction));
       }
     }
     return led;
+  }
+
+  /** After a stop, tombstones must no longer wait for segments. */
+  private void endBackup(Partition partition) {
+    MetadataImage now = image.get();
+    BackupProgress progress = partition.state().getBackup();
+    if (progress.hasCycle()
+        && progress.getRun() <= now.backup().getRun()
+        && !now.backsUp(clusterId.get())) {
+      PartitionCommand end =
+          PartitionCommand.newBuilder()
+              .setPartitionId(partition.id().toLong())
+              .setEndBackup(EndBackup.newBuilder().setRun(now.backup().getRun()))
+              .build();
+      var unused = partition.committer().backupCommand(end); // The next check repeats a failed one.
+    }
   }
 
   private static CompactionRules rules(StoredTopicSettings settings) {
@@ -133,6 +157,7 @@ public final class LogCleaner implements AutoCloseable {
         Duration.ofMillis(ahead));
     var unused =
         partition
+            .cleanup()
             .takeBackTo(nowMs)
             .whenComplete(
                 (start, fault) -> {
@@ -147,7 +172,7 @@ public final class LogCleaner implements AutoCloseable {
 
   private void trim(String topic, Partition partition, RetentionLimits limits, long nowMs) {
     long logStart = partition.logStartOffset();
-    long point = partition.trimPoint(limits, nowMs);
+    long point = partition.cleanup().trimPoint(limits, nowMs);
     if (point <= logStart) {
       return;
     }

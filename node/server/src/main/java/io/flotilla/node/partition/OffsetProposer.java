@@ -45,8 +45,9 @@ public final class OffsetProposer {
 
   /** Completes and fails like an append. A rejected command fails with the reason. */
   public CompletableFuture<AppendOutcome> propose(OffsetCommand command) {
-    if (!partition.leads()) {
-      return partition.notLeader();
+    CompletableFuture<AppendOutcome> refused = partition.refusesWrite();
+    if (refused != null) {
+      return refused;
     }
     long bytes = command.getSerializedSize();
     String user = Owners.name(command.getOwner());

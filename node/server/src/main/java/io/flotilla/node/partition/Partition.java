@@ -2,12 +2,9 @@ package io.flotilla.node.partition;
 
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
-import io.flotilla.node.core.log.CompactionPlan;
-import io.flotilla.node.core.log.CompactionRules;
 import io.flotilla.node.core.log.Histories;
 import io.flotilla.node.core.log.LogDigest;
 import io.flotilla.node.core.log.LogReader;
-import io.flotilla.node.core.log.RetentionLimits;
 import io.flotilla.node.core.log.TimeHit;
 import io.flotilla.node.metrics.TopicTraffic;
 import io.flotilla.node.model.FlotillaException;
@@ -19,7 +16,6 @@ import io.flotilla.node.raft.group.RaftGroupStatus;
 import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
-import io.flotilla.proto.state.v1.Compact;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.Trim;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -53,6 +49,8 @@ public final class Partition {
   private final LongAdder corruptReads;
   private final TailCache.Tail tail;
   private final TopicTraffic traffic;
+  private final RestoreGate gate;
+  private final PartitionCleanup cleanup;
   private final LeaderCompression compression = new LeaderCompression();
   final AtomicLong storedBytes = new AtomicLong(-1); // set by PartitionSet; -1 until then
 
@@ -65,8 +63,10 @@ public final class Partition {
       InFlightBytes inFlight,
       LongAdder corruptReads,
       TailCache.Tail tail,
-      TopicTraffic traffic) {
+      TopicTraffic traffic,
+      RestoreGate gate) {
     this.id = id;
+    this.gate = gate;
     this.traffic = traffic;
     this.tail = tail;
     this.replica = replica;
@@ -76,6 +76,7 @@ public final class Partition {
     this.corruptReads = corruptReads;
     this.committedOffsets = new OffsetProposer(this, committer, view);
     this.reader = new LogReader(view, id);
+    this.cleanup = new PartitionCleanup(this, reader);
     PartitionState state = reader.state();
     this.highWatermark = new HighWatermark(state.getLogStartOffset(), state.getNextOffset());
   }
@@ -125,8 +126,9 @@ public final class Partition {
    * @param user whose share of the bytes in flight the batch takes; empty without a login
    */
   public CompletableFuture<Appended> append(AppendBatch batch, String user) {
-    if (!leads()) {
-      return notLeader();
+    CompletableFuture<Appended> refused = refusesWrite();
+    if (refused != null) {
+      return refused;
     }
     long bytes = InFlightBytes.of(batch);
     if (!inFlight.tryTake(user, bytes)) {
@@ -146,6 +148,19 @@ public final class Partition {
                   complete(result, batch, outcome, fault, System.nanoTime() - begin);
                 });
     return result;
+  }
+
+  /** The failure of a client's write, if this is not the leader or a restore fills the topic. */
+  <T> @Nullable CompletableFuture<T> refusesWrite() {
+    FlotillaException restoring = gate.ofWrite();
+    return restoring != null
+        ? CompletableFuture.failedFuture(restoring)
+        : leads() ? null : notLeader();
+  }
+
+  /** Whether a restore keeps clients out. */
+  public RestoreGate gate() {
+    return gate;
   }
 
   <T> CompletableFuture<T> notLeader() {
@@ -179,59 +194,17 @@ public final class Partition {
    * and fails like an append. Fails with OFFSET_OUT_OF_RANGE beyond the high watermark.
    */
   public CompletableFuture<Long> trim(long upToOffset) {
-    return trim(Trim.newBuilder().setUpToOffset(upToOffset).build());
+    return cleanup.trim(Trim.newBuilder().setUpToOffset(upToOffset).build());
   }
 
-  /** Resets the last append time to the given time, after a clock was ahead. */
-  CompletableFuture<Long> takeBackTo(long nowMs) {
-    return trim(Trim.newBuilder().setUpToOffset(logStartOffset()).setTimeUnixMs(nowMs).build());
-  }
-
-  private CompletableFuture<Long> trim(Trim command) {
-    if (!leads()) {
-      return notLeader();
-    }
-    return committer
-        .trim(id, command)
-        .thenApply(
-            outcome -> {
-              if (outcome.getError() != ErrorReason.ERROR_REASON_UNSPECIFIED) {
-                throw FlotillaException.outOfRange(
-                    command.getUpToOffset(), outcome.getLogStartOffset(), highWatermark.value());
-              }
-              return outcome.getLogStartOffset();
-            });
+  /** Retention and compaction. */
+  public PartitionCleanup cleanup() {
+    return cleanup;
   }
 
   /** The committed offsets of consumer groups in this partition. */
   public OffsetProposer committedOffsets() {
     return committedOffsets;
-  }
-
-  /** The offset up to which retention may trim. Reads no batch. */
-  long trimPoint(RetentionLimits limits, long nowMs) {
-    return reader.trimPoint(limits, nowMs);
-  }
-
-  /** Runs a compaction step, like an append. Returns whether more steps are needed. */
-  CompletableFuture<Boolean> compact(Compact step) {
-    if (!leads()) {
-      return notLeader();
-    }
-    return committer
-        .compact(id, step)
-        .thenApply(
-            outcome -> {
-              if (outcome.getError() != ErrorReason.ERROR_REASON_UNSPECIFIED) {
-                throw new FlotillaException(outcome.getError(), "a step of compaction was refused");
-              }
-              return outcome.getMore();
-            });
-  }
-
-  /** Whether to compact now, and how far. */
-  CompactionPlan compactionPlan(CompactionRules rules, long nowMs) {
-    return reader.compactionPlan(rules, nowMs);
   }
 
   /** After THROTTLED: runs the signal once when there is capacity. It must only hand work off. */
@@ -244,6 +217,7 @@ public final class Partition {
    * watermark. Blocks only on disk I/O. Fails with OFFSET_OUT_OF_RANGE below the log start.
    */
   public ReadResult read(long offset, int maxBytes) {
+    gate.requireReadable();
     long end = highWatermark.value();
     long start = highWatermark.logStartOffset();
     if (offset < start) {
@@ -277,11 +251,16 @@ public final class Partition {
       return reader.read(offset, end, maxBytes);
     } catch (FlotillaException e) {
       if (e.reason() == ErrorReason.ERROR_REASON_CORRUPT_DATA) {
-        suspect.set(true);
-        corruptReads.increment();
+        foundCorrupt();
       }
       throw e;
     }
+  }
+
+  /** Records that a read has found corrupt data, so that the replica is verified soon. */
+  public void foundCorrupt() {
+    suspect.set(true);
+    corruptReads.increment();
   }
 
   /** Whether a read has found corrupt data since the last call. */
@@ -320,6 +299,10 @@ public final class Partition {
   public CompletableFuture<Long> end() {
     if (closed() || !replica.isLeader()) {
       return notLeader();
+    }
+    FlotillaException restoring = gate.ofRead();
+    if (restoring != null) {
+      return CompletableFuture.failedFuture(restoring);
     }
     return committer
         .barrier()

@@ -362,7 +362,8 @@ public final class PartitionSet implements LogListener, AutoCloseable {
               new InFlightBytes(new Slots(config.inFlightBytesMax()), nodeInFlight),
               corruptReads,
               tails.of(id),
-              traffic.topic(id.topicId()));
+              traffic.topic(id.topicId()),
+              new RestoreGate(id.topicId(), wanted));
       open.put(id, partition);
       // Entries applied between reading the state and registering the partition were not announced.
       PartitionState state = partition.state();

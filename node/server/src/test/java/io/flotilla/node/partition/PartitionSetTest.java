@@ -50,7 +50,11 @@ class PartitionSetTest extends PartitionSetFixture {
     StoredTopicSettings hour =
         StoredTopicSettings.newBuilder().setRetentionMs(HOUR_MS).setRetentionBytes(-1).build();
     return new LogCleaner(
-        partitions, () -> three, hour, new TrustedTime(1, new ManualTime(hereMs), () -> others));
+        partitions,
+        () -> three,
+        hour,
+        new TrustedTime(1, new ManualTime(hereMs), () -> others),
+        () -> "");
   }
 
   @Test

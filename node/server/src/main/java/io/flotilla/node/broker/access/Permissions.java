@@ -16,9 +16,11 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Message;
 import io.flotilla.node.broker.request.Caller;
 import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.v1.AcceptBackupRequest;
 import io.flotilla.proto.v1.AlterJoinTokensRequest;
 import io.flotilla.proto.v1.AlterTopicRequest;
 import io.flotilla.proto.v1.AlterUserRequest;
+import io.flotilla.proto.v1.BackUpNowRequest;
 import io.flotilla.proto.v1.BalanceReplicasRequest;
 import io.flotilla.proto.v1.CancelOperationRequest;
 import io.flotilla.proto.v1.CheckAccessRequest;
@@ -31,6 +33,7 @@ import io.flotilla.proto.v1.DeleteGroupRequest;
 import io.flotilla.proto.v1.DeleteTopicRequest;
 import io.flotilla.proto.v1.DeleteTopicsRequest;
 import io.flotilla.proto.v1.DeleteUserRequest;
+import io.flotilla.proto.v1.DescribeBackupRequest;
 import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.flotilla.proto.v1.DescribeGroupRequest;
 import io.flotilla.proto.v1.DescribeSecurityRequest;
@@ -38,28 +41,37 @@ import io.flotilla.proto.v1.DescribeTopicRequest;
 import io.flotilla.proto.v1.DrainNodesRequest;
 import io.flotilla.proto.v1.FetchOffsetsRequest;
 import io.flotilla.proto.v1.FetchRequest;
+import io.flotilla.proto.v1.ListBackupsRequest;
 import io.flotilla.proto.v1.ListGroupsRequest;
 import io.flotilla.proto.v1.ListJoinTokensRequest;
 import io.flotilla.proto.v1.ListOffsetsRequest;
 import io.flotilla.proto.v1.ListOperationsRequest;
+import io.flotilla.proto.v1.ListRestoresRequest;
 import io.flotilla.proto.v1.ListTopicsRequest;
 import io.flotilla.proto.v1.ListUsersRequest;
 import io.flotilla.proto.v1.MoveLeaderRequest;
 import io.flotilla.proto.v1.OpenProducerRequest;
+import io.flotilla.proto.v1.PromoteClusterRequest;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.RecoverClusterRequest;
 import io.flotilla.proto.v1.RedeemJoinTokenRequest;
 import io.flotilla.proto.v1.RemoveGroupMemberRequest;
 import io.flotilla.proto.v1.RemoveNodeRequest;
 import io.flotilla.proto.v1.ResetGroupRequest;
+import io.flotilla.proto.v1.RestoreClusterRequest;
+import io.flotilla.proto.v1.RestoreTopicRequest;
+import io.flotilla.proto.v1.StartBackupRequest;
+import io.flotilla.proto.v1.StopBackupRequest;
 import io.flotilla.proto.v1.SubscribeRequest;
 import io.flotilla.proto.v1.TrimPartitionRequest;
 import io.flotilla.proto.v1.UpgradeClusterRequest;
+import io.flotilla.proto.v1.VerifyBackupRequest;
 import io.flotilla.proto.v1.VerifyPartitionRequest;
 import io.flotilla.proto.v1.WatchTopologyRequest;
 import io.flotilla.proto.v1.WhoAmIRequest;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -169,6 +181,22 @@ final class Permissions {
     operate(CancelOperationRequest.class);
     operate(UpgradeClusterRequest.class);
 
+    inspect(DescribeBackupRequest.class);
+    inspect(ListRestoresRequest.class);
+    // Whoever chooses the bucket can read every topic, or add a user.
+    for (Class<? extends Message> type :
+        List.of(
+            StartBackupRequest.class,
+            StopBackupRequest.class,
+            BackUpNowRequest.class,
+            ListBackupsRequest.class,
+            VerifyBackupRequest.class,
+            AcceptBackupRequest.class,
+            RestoreTopicRequest.class,
+            RestoreClusterRequest.class,
+            PromoteClusterRequest.class)) {
+      change(type, (caller, r) -> caller.requireAdministrator());
+    }
     any(WhoAmIRequest.class);
     change(CreateUserRequest.class, (caller, r) -> requireAccess(caller));
     change(AlterUserRequest.class, Permissions::requireAlter);

@@ -2,7 +2,9 @@ package io.flotilla.node.broker.cluster;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.Message;
+import io.flotilla.node.backup.Backups;
 import io.flotilla.node.broker.access.Admission;
+import io.flotilla.node.broker.backup.BackupDescriptions;
 import io.flotilla.node.broker.request.BrokerSettings;
 import io.flotilla.node.broker.request.MaskedResponses;
 import io.flotilla.node.broker.request.RequestContext;
@@ -51,6 +53,7 @@ import java.util.function.Supplier;
 public final class ClusterApi {
 
   private final Router router;
+  private final Backups backups;
   private final BrokerSettings settings;
   private final ClusterDependencies cluster;
   private final ClusterConnectivity connectivity;
@@ -67,7 +70,9 @@ public final class ClusterApi {
       BrokerSettings settings,
       ClusterDependencies cluster,
       ClusterConnectivity connectivity,
-      SelfDescription self) {
+      SelfDescription self,
+      Backups backups) {
+    this.backups = backups;
     this.router = router;
     this.settings = settings;
     this.cluster = cluster;
@@ -175,7 +180,11 @@ public final class ClusterApi {
         request,
         true,
         MaskedResponses::operations,
-        () -> CompletableFuture.completedFuture(listed(replicas.operations())),
+        () ->
+            CompletableFuture.completedFuture(
+                listed(replicas.operations()).toBuilder()
+                    .addAllOperations(BackupDescriptions.operations(backups))
+                    .build()),
         stub -> stub.listOperations(request));
   }
 
@@ -185,10 +194,13 @@ public final class ClusterApi {
         call,
         request,
         () ->
-            replicas
-                .cancel(request.getId())
-                .thenApply(done -> CancelOperationResponse.getDefaultInstance()),
+            cancel(request.getId()).thenApply(done -> CancelOperationResponse.getDefaultInstance()),
         stub -> stub.cancelOperation(request));
+  }
+
+  private CompletableFuture<?> cancel(String id) {
+    CompletableFuture<?> restore = backups.restores().cancel(id);
+    return restore != null ? restore : replicas.cancel(id);
   }
 
   public CompletableFuture<UpgradeClusterResponse> upgradeCluster(

@@ -173,6 +173,12 @@ public record LeaderOffsetCalls(Router router, Time time) {
 
   CompletableFuture<OffsetSnapshot> read(
       Partition partition, ReadOffsetsRequest request, RequestContext context) {
+    // "No offset" would make a consumer skip events. A standby shows its offsets to operators.
+    FlotillaException restoring =
+        request.getLinearizable() ? partition.gate().ofWrite() : partition.gate().ofRead();
+    if (restoring != null) {
+      return CompletableFuture.failedFuture(restoring);
+    }
     CompletableFuture<Long> end =
         request.getLinearizable()
             ? partition.end()

@@ -80,7 +80,7 @@ public final class OffsetCleaner implements AutoCloseable {
     }
     GroupPage<Found> page = new GroupPage<>(firstGroup, OFFSETS_MAX);
     for (Partition partition : partitions.partitions()) {
-      if (partition.leads()) {
+      if (partition.leads() && partition.gate().ofWrite() == null) {
         partition
             .committedOffsets()
             .all()

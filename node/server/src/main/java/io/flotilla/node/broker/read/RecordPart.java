@@ -104,6 +104,7 @@ final class RecordPart {
       if (request.forwards() ? from.closed() : !from.leads()) {
         throw FlotillaException.notLeader("this node no longer serves " + from.id(), null);
       }
+      from.gate().requireReadable();
       if (delivery == null) {
         delivery = new Delivery(from.traffic());
       } else if (position >= from.highWatermark()) {

@@ -61,6 +61,9 @@ public final class StartPositions {
     positions.forEach(
         (partition, position) -> {
           Partition local = router.readable(new PartitionId(topic.topicId(), partition));
+          if (local != null && local.gate().ofRead() != null) {
+            local = null; // Its log start and its end are not final.
+          }
           if (local != null && position.getKind() == StartFrom.START_FROM_EARLIEST) {
             known.put(partition, listed(local, local.logStartOffset()));
           } else if (local != null && reached(local, position)) {

@@ -2,6 +2,9 @@ package io.flotilla.node.broker.request;
 
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.config.GrpcConfig;
+import io.flotilla.node.config.NodeConfig;
+import io.flotilla.node.config.TopicConfig;
+import io.flotilla.node.core.metadata.SettingRules;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 
 /**
@@ -17,4 +20,12 @@ public record BrokerSettings(
     BatchLimits limits,
     StoredTopicSettings defaults,
     boolean autoCreate,
-    int partitions) {}
+    int partitions) {
+
+  public static BrokerSettings of(NodeConfig config, GrpcConfig calls, BatchLimits limits) {
+    TopicConfig topics = config.topics();
+    StoredTopicSettings defaults =
+        SettingRules.defaults(topics.retentionTime(), topics.retentionBytes());
+    return new BrokerSettings(calls, limits, defaults, topics.autoCreate(), topics.partitions());
+  }
+}

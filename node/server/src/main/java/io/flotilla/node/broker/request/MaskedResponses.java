@@ -6,9 +6,11 @@ import static io.flotilla.proto.types.v1.Resource.RESOURCE_TOPIC;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.BalanceReplicasResponse;
+import io.flotilla.proto.v1.DescribeBackupResponse;
 import io.flotilla.proto.v1.DescribeSecurityResponse;
 import io.flotilla.proto.v1.DrainNodesResponse;
 import io.flotilla.proto.v1.ListOperationsResponse;
+import io.flotilla.proto.v1.ListRestoresResponse;
 import io.flotilla.proto.v1.RecoverClusterResponse;
 import io.flotilla.text.TopicMask;
 
@@ -29,6 +31,27 @@ public record MaskedResponses(TopicMask mask) {
       one.setId(mask.text(one.getId()))
           .setGoal(mask.text(one.getGoal()))
           .setObstacle(mask.text(one.getObstacle()));
+    }
+    return masked.build();
+  }
+
+  public DescribeBackupResponse backup(DescribeBackupResponse whole) {
+    var masked = whole.getBackup().toBuilder().clearLostObjects();
+    masked.addAllLostObjects(mask.texts(whole.getBackup().getLostObjectsList()));
+    for (var one : masked.getBehindBuilderList()) {
+      one.setWhat(mask.text(one.getWhat())).setWhy(mask.text(one.getWhy()));
+    }
+    return whole.toBuilder().setBackup(masked).build();
+  }
+
+  public ListRestoresResponse restores(ListRestoresResponse whole) {
+    var masked = whole.toBuilder();
+    for (var one : masked.getRestoresBuilderList()) {
+      var gaps = mask.texts(one.getGapsList());
+      var warnings = mask.texts(one.getWarningsList());
+      one.clearGaps().addAllGaps(gaps).clearWarnings().addAllWarnings(warnings);
+      one.setObstacle(mask.text(one.getObstacle()));
+      one.setTopic(one.getTopic().isEmpty() ? "" : mask.name(one.getTopic()));
     }
     return masked.build();
   }

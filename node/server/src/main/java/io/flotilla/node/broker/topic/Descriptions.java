@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import io.flotilla.node.backup.RestoreStatus;
 import io.flotilla.node.broker.request.Messages;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
@@ -48,6 +49,7 @@ public final class Descriptions {
         .setCreatedUnixMs(topic.createdUnixMs())
         .setSettings(settings(topic.settingsOver(defaults)))
         .setOwnSettings(settings(topic.settings()))
+        .setRestore(topic.isRestoring() ? RestoreStatus.id(topic.restoring().getRestore()) : "")
         .addAllEarlierPartitionCounts(
             topic.growths().stream().map(TopicInfo.Growth::before).toList())
         .build();

@@ -47,6 +47,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -98,12 +99,17 @@ public final class TopicApi {
         request,
         context ->
             current(request.getTopic(), request.getTopicId(), 0, context)
-                .thenCompose(topic -> alter(topic.topicId(), request, context)));
+                .thenCompose(topic -> alter(topic, request, context)));
   }
 
   private CompletableFuture<AlterTopicResponse> alter(
-      int topicId, AlterTopicRequest request, RequestContext context) {
-    AlterTopicRequest exact = request.toBuilder().setTopicId(topicId).build();
+      TopicInfo topic, AlterTopicRequest request, RequestContext context) {
+    int topicId = topic.topicId();
+    AlterTopicRequest exact =
+        request.toBuilder()
+            .setTopicId(topicId)
+            .setSkipBackup(topics.backup().backups().runs())
+            .build();
     AlterTopic change =
         AlterTopic.newBuilder()
             .setName(exact.getTopic())
@@ -113,14 +119,21 @@ public final class TopicApi {
             .setPartitions(exact.getPartitions())
             .setReplicationFactor(exact.getReplicationFactor())
             .build();
+    var after = defaults.toBuilder().mergeFrom(SettingRules.altered(topic.settings(), change));
+    boolean atStake =
+        !request.getSkipBackup()
+            && !request.getValidateOnly()
+            && BackupFirst.removesMore(topic.settingsOver(defaults), after.build());
+    Supplier<CompletableFuture<AlterTopicResponse>> here =
+        () ->
+            controller
+                .alterTopic(change, exact.getValidateOnly(), context.user())
+                .thenApply(done -> altered(topicId, change));
     CompletableFuture<AlterTopicResponse> altered =
-        leader.run(
-            context,
-            () ->
-                controller
-                    .alterTopic(change, exact.getValidateOnly(), context.user())
-                    .thenApply(done -> altered(topicId, change)),
-            stub -> stub.alterTopic(exact));
+        topics
+            .backup()
+            .run(atStake ? List.of(topic) : List.of(), context)
+            .thenCompose(saved -> leader.run(context, here, stub -> stub.alterTopic(exact)));
     return request.getValidateOnly()
         ? altered
         : altered.thenCompose(
@@ -180,7 +193,8 @@ public final class TopicApi {
 
   public CompletableFuture<TrimPartitionResponse> trimPartition(
       Admission call, TrimPartitionRequest request) {
-    return call.serve(request, context -> new TrimCall(router, request, context).run());
+    return call.serve(
+        request, context -> new TrimCall(router, topics.backup(), request, context).run());
   }
 
   public CompletableFuture<MoveLeaderResponse> moveLeader(

@@ -28,6 +28,7 @@ import io.flotilla.proto.v1.TopicDeletion;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -39,7 +40,11 @@ import java.util.concurrent.CompletableFuture;
  * @param defaults the values of settings that a topic does not set
  */
 public record TopicCalls(
-    Router router, Controller controller, StoredTopicSettings defaults, ImageWait images) {
+    Router router,
+    Controller controller,
+    StoredTopicSettings defaults,
+    ImageWait images,
+    BackupFirst backup) {
 
   private static final int TOPICS_MAX = 5_000;
   private static final int REQUEST_ID_CHARS_MAX = 64;
@@ -247,22 +252,49 @@ public record TopicCalls(
   private CompletableFuture<DeleteTopicsResponse> delete(
       DeleteTopicsRequest request, MetadataImage before, RequestContext context) {
     DeleteTopicsRequest exact = exact(request, before);
-    return new MetadataLeaderCalls(router)
-        .run(context, () -> deleteHere(exact, context), stub -> stub.deleteTopics(exact))
-        .thenApply(response -> repeated(exact, response, before))
+    List<TopicInfo> atStake =
+        request.getTopicsList().stream()
+            .filter(topic -> !topic.getSkipBackup() && !topic.getValidateOnly())
+            .map(topic -> before.topic(topic.getTopic()))
+            .filter(Objects::nonNull)
+            .toList();
+    return backup
+        .run(atStake, context)
+        .thenCompose(
+            saved ->
+                new MetadataLeaderCalls(router)
+                    .run(
+                        context,
+                        () -> deleteHere(exact, context),
+                        stub -> stub.deleteTopics(exact)))
+        .thenApply(response -> withWindow(repeated(exact, response, before), before))
         .thenCompose(response -> gone(exact, response, context));
   }
 
   /** Adds topic ids, so that a retry after an unknown outcome cannot delete a recreated topic. */
-  private static DeleteTopicsRequest exact(DeleteTopicsRequest request, MetadataImage image) {
+  private DeleteTopicsRequest exact(DeleteTopicsRequest request, MetadataImage image) {
     DeleteTopicsRequest.Builder exact = request.toBuilder();
     for (DeleteTopicRequest.Builder topic : exact.getTopicsBuilderList()) {
       TopicInfo known = image.topic(topic.getTopic());
       if (topic.getTopicId() == 0 && known != null) {
         topic.setTopicId(known.topicId());
       }
+      if (backup.backups().runs()) {
+        topic.setSkipBackup(true); // This node does that.
+      }
     }
     return exact.build();
+  }
+
+  private DeleteTopicsResponse withWindow(DeleteTopicsResponse response, MetadataImage before) {
+    DeleteTopicsResponse.Builder told = response.toBuilder();
+    for (TopicDeletion.Builder one : told.getTopicsBuilderList()) {
+      TopicInfo topic = one.hasDeleted() ? before.topic((int) one.getDeleted().getTopicId()) : null;
+      if (topic != null) {
+        one.getDeletedBuilder().setRestorableUntilUnixMs(backup.restorableUntil(topic));
+      }
+    }
+    return told.build();
   }
 
   /**

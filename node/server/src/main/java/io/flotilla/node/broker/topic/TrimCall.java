@@ -13,13 +13,15 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.TrimPartitionRequest;
 import io.flotilla.proto.v1.TrimPartitionResponse;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * One TrimPartition call, run on the partition's leader: locally, or forwarded. It is idempotent,
  * so calls with an unknown outcome are retried.
  */
-record TrimCall(Router router, TrimPartitionRequest request, RequestContext context) {
+record TrimCall(
+    Router router, BackupFirst backup, TrimPartitionRequest request, RequestContext context) {
 
   /** The value of before_offset that trims all existing events. */
   private static final long HIGH_WATERMARK = -1;
@@ -47,10 +49,24 @@ record TrimCall(Router router, TrimPartitionRequest request, RequestContext cont
               + "\" has cleanup=compact: events are removed only by compaction");
     }
     // Use the id, so that a retry cannot trim a recreated topic with the same name.
-    TrimPartitionRequest exact = request.toBuilder().setTopicId(topic.topicId()).build();
+    TrimPartitionRequest exact =
+        request.toBuilder()
+            .setTopicId(topic.topicId())
+            .setSkipBackup(backup.backups().runs())
+            .build();
     LeaderCall call = new LeaderCall(router, context.direct());
-    return new Retrying(context, true)
-        .run(() -> call.onLeader(id, this::here, node -> there(node, exact)));
+    return backup
+        .run(request.getSkipBackup() ? List.of() : List.of(topic), context)
+        .thenCompose(
+            savedMs ->
+                new Retrying(context, true)
+                    .run(() -> call.onLeader(id, this::here, node -> there(node, exact)))
+                    .thenApply(
+                        trimmed ->
+                            trimmed.toBuilder()
+                                .setRestorableAtUnixMs(savedMs)
+                                .setRestorableUntilUnixMs(backup.restorableUntil(topic))
+                                .build()));
   }
 
   private CompletableFuture<TrimPartitionResponse> there(int node, TrimPartitionRequest exact) {

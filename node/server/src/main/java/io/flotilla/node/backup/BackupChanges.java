@@ -1,0 +1,216 @@
+package io.flotilla.node.backup;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.node.backup.format.BackupFolder;
+import io.flotilla.node.backup.format.ObjectNames;
+import io.flotilla.node.backup.format.PointList;
+import io.flotilla.node.backup.format.PointName;
+import io.flotilla.node.backup.restore.SavedCluster;
+import io.flotilla.node.bucket.Buckets;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.MetadataReader;
+import io.flotilla.node.core.metadata.SettingRules;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.internal.v1.ProbeBucket;
+import io.flotilla.proto.internal.v1.RunBackupTaskRequest;
+import io.flotilla.proto.internal.v1.RunBackupTaskResponse;
+import io.flotilla.proto.state.v1.AlterBackup;
+import io.flotilla.proto.state.v1.BackupMarker;
+import io.flotilla.proto.state.v1.BackupState;
+import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.PointWriters;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Starts the backup, and accepts foreign points. Runs on the metadata leader, and blocks. */
+record BackupChanges(BackupNode node, BackupPeers peers) {
+
+  private static final long KEEP_MS_DEFAULT = Duration.ofDays(7).toMillis();
+  private static final long KEEP_MS_MIN = 1_000;
+  private static final long INTERVAL_MS_DEFAULT = 10_000;
+  private static final long INTERVAL_MS_MIN = 100;
+  private static final long INTERVAL_MS_MAX = Duration.ofHours(1).toMillis();
+  private static final Duration PROBE_MAX = Duration.ofSeconds(10);
+
+  /** The URL of a request without one. */
+  static String url(String given, BackupNode node) {
+    String last = node.image().backup().getUrl();
+    String url = !given.isEmpty() ? given : !last.isEmpty() ? last : node.config().backup().url();
+    if (url.isEmpty()) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_NO_BACKUP,
+          "this cluster never had a backup, and its nodes have no setting backup.url: give a URL,"
+              + " such as s3://BUCKET/PREFIX or a folder");
+    }
+    return Buckets.canonical(url);
+  }
+
+  /**
+   * Returns warnings.
+   *
+   * @param keepMs 0 = unchanged, or the default; likewise the interval
+   */
+  List<String> start(String givenUrl, long keepMs, long intervalMs) {
+    MetadataImage image = node.image();
+    BackupState before = image.backup();
+    BackupState wanted =
+        BackupState.newBuilder()
+            .setUrl(url(givenUrl, node))
+            .setClusterId(node.clusterId())
+            .setKeepMs(
+                setting(
+                    "keep_ms",
+                    keepMs,
+                    before.getKeepMs(),
+                    KEEP_MS_DEFAULT,
+                    KEEP_MS_MIN,
+                    SettingRules.RETENTION_MS_MAX))
+            .setIntervalMs(
+                setting(
+                    "interval_ms",
+                    intervalMs,
+                    before.getIntervalMs(),
+                    INTERVAL_MS_DEFAULT,
+                    INTERVAL_MS_MIN,
+                    INTERVAL_MS_MAX))
+            .build();
+    List<String> warnings = new ArrayList<>();
+    if (!image.backsUp(node.clusterId())) { // A lower window must work with a full bucket.
+      BackupFolder folder = node.folder(wanted);
+      folder.create();
+      warnings.addAll(probe(folder));
+    }
+    node.commit(
+        MetadataCommand.newBuilder()
+            .setAlterBackup(AlterBackup.newBuilder().setStart(wanted).setRun(before.getRun())));
+    if (node.folder(wanted).bucket().isFolder() && isOnDataDisk(Path.of(wanted.getUrl()))) {
+      warnings.add(
+          "the folder is on the same disk as a node's data. That undoes a deletion, but"
+              + " not the loss"
+              + " of this disk");
+    }
+    return warnings;
+  }
+
+  private static long setting(
+      String field, long given, long before, long usual, long min, long max) {
+    if (given != 0 && (given < min || given > max)) {
+      throw FlotillaException.invalid(
+          field + " is " + given + "; allowed are " + min + " to " + max);
+    }
+    return given != 0 ? given : before != 0 ? before : usual;
+  }
+
+  private boolean isOnDataDisk(Path folder) {
+    try {
+      return Files.getFileStore(folder).equals(Files.getFileStore(node.config().dir()));
+    } catch (IOException e) {
+      return false; // The rounds report a folder that cannot be used.
+    }
+  }
+
+  /** Every node reads what this one has written, and writes, too. */
+  private List<String> probe(BackupFolder folder) {
+    long random = new SecureRandom().nextLong();
+    folder.put(ObjectNames.probe(random, 0), ByteString.EMPTY);
+    ProbeBucket task =
+        ProbeBucket.newBuilder().setUrl(folder.bucket().url()).setProbe(random).build();
+    Map<Integer, CompletableFuture<RunBackupTaskResponse>> calls = new TreeMap<>();
+    node.image()
+        .nodes()
+        .keySet()
+        .forEach(
+            id ->
+                calls.put(
+                    id,
+                    peers.run(id, RunBackupTaskRequest.newBuilder().setProbe(task), PROBE_MAX)));
+    List<String> written = new ArrayList<>(List.of(ObjectNames.probe(random, 0)));
+    List<String> warnings = new ArrayList<>();
+    FlotillaException fault = null;
+    for (var call : calls.entrySet()) {
+      written.add(ObjectNames.probe(random, call.getKey()));
+      try {
+        BackupPeers.await(call.getValue());
+      } catch (FlotillaException why) {
+        if (why.reason() == ErrorReason.ERROR_REASON_NODE_UNREACHABLE) {
+          warnings.add(
+              "node "
+                  + call.getKey()
+                  + " did not answer, so its access to the bucket is not checked");
+        } else {
+          fault =
+              new FlotillaException(
+                  ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE,
+                  "node " + call.getKey() + ": " + why.getMessage());
+        }
+      }
+    }
+    try {
+      folder.delete(written);
+    } catch (FlotillaException why) {
+      warnings.add("old objects cannot be deleted: " + why.getMessage());
+    }
+    if (fault != null) {
+      throw fault;
+    }
+    return warnings;
+  }
+
+  /** The other side of {@link #probe}, on any node. */
+  void answer(ProbeBucket task) {
+    BackupFolder folder = new BackupFolder(node.buckets().open(task.getUrl()), node.clusterId());
+    try {
+      var unused = folder.read(ObjectNames.probe(task.getProbe(), 0), BackupMarker.parser());
+    } catch (FlotillaException why) {
+      String remedy =
+          folder.bucket().isFolder()
+              ? "All nodes must share the folder"
+              : "All nodes need the same backup settings";
+      throw new FlotillaException(
+          why.reason(),
+          "it cannot read what another node has written. " + remedy + ". " + why.getMessage());
+    }
+    folder.put(ObjectNames.probe(task.getProbe(), node.router().nodeId()), ByteString.EMPTY);
+  }
+
+  ForeignPoints accept(boolean validateOnly, Executor readers) {
+    MetadataImage image = node.image();
+    BackupState backup = image.backup();
+    BackupFolder folder = node.folder(backup);
+    List<PointName> last = new ArrayList<>();
+    AtomicLong count = new AtomicLong();
+    long numberMax =
+        Optional.ofNullable(PointList.of(folder).newest()).map(PointName::number).orElse(0L);
+    PointWriters history = MetadataReader.pointWriters(node.store()); // After the listing.
+    folder.points(
+        history.getCheckedFrom(),
+        (point, modified) -> {
+          if (point.number() <= numberMax && !point.belongsTo(history)) {
+            count.incrementAndGet();
+            last.clear();
+            last.add(point);
+          }
+          return true;
+        });
+    SavedCluster newest = last.isEmpty() ? null : new SavedCluster(folder, last.get(0), readers);
+    if (!validateOnly && (newest != null || !backup.getForeignPoint().isEmpty())) {
+      node.commit(
+          MetadataCommand.newBuilder()
+              .setAlterBackup(
+                  AlterBackup.newBuilder().setRun(backup.getRun()).setAcceptBelow(numberMax + 1)));
+    }
+    return new ForeignPoints(count.get(), newest, node.time().unixMs() + backup.getKeepMs());
+  }
+}

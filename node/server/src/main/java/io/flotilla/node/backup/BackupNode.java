@@ -1,0 +1,128 @@
+package io.flotilla.node.backup;
+
+import io.flotilla.node.backup.format.BackupFolder;
+import io.flotilla.node.backup.format.Waiting;
+import io.flotilla.node.bucket.Buckets;
+import io.flotilla.node.config.NodeConfig;
+import io.flotilla.node.controller.Controller;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.core.metadata.SettingRules;
+import io.flotilla.node.disk.FullDisks;
+import io.flotilla.node.model.Time;
+import io.flotilla.node.model.TrustedTime;
+import io.flotilla.node.partition.PartitionSet;
+import io.flotilla.node.raft.RaftHost;
+import io.flotilla.node.raft.Replica;
+import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.router.Router;
+import io.flotilla.node.store.Store;
+import io.flotilla.proto.state.v1.BackupState;
+import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.MetadataOutcome;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.time.Duration;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The components of a node that the backup uses. Immutable.
+ *
+ * @param time the nodes' agreed time
+ * @param trusted the time that decides on deletions
+ */
+public record BackupNode(
+    NodeConfig config,
+    Router router,
+    RaftHost raft,
+    Store store,
+    PartitionSet partitions,
+    Controller controller,
+    FullDisks disks,
+    Time time,
+    TrustedTime trusted,
+    Buckets buckets) {
+
+  static final Duration COMMIT_MAX = Duration.ofSeconds(20);
+
+  /** With its own access to buckets, which {@link Backups} closes. */
+  public BackupNode(
+      NodeConfig config,
+      Router router,
+      RaftHost raft,
+      Store store,
+      PartitionSet partitions,
+      Controller controller,
+      FullDisks disks,
+      Time time,
+      TrustedTime trusted) {
+    this(
+        config,
+        router,
+        raft,
+        store,
+        partitions,
+        controller,
+        disks,
+        time,
+        trusted,
+        new Buckets(config.backup()));
+  }
+
+  /** The values of settings that a topic does not set. */
+  StoredTopicSettings defaults() {
+    return SettingRules.defaults(config.topics().retentionTime(), config.topics().retentionBytes());
+  }
+
+  MetadataImage image() {
+    return router.image();
+  }
+
+  String clusterId() {
+    return raft.identity().self().clusterId();
+  }
+
+  /** The folder of this cluster's backup. */
+  BackupFolder folder(BackupState backup) {
+    return new BackupFolder(buckets.open(backup.getUrl()), backup.getClusterId());
+  }
+
+  /** A Raft group's leadership on this node. A leader's memory is valid only during one. */
+  record Leadership(Replica replica, long term, int recoveries) {}
+
+  /** Null if this node does not lead the Raft group. */
+  @Nullable Leadership leadership(long raftGroup) {
+    Replica replica = raft.replica(raftGroup);
+    return replica == null || !replica.isLeaderReady()
+        ? null
+        : new Leadership(replica, replica.status().term(), raft.recoveries(raftGroup));
+  }
+
+  @Nullable Leadership metadataLeadership() {
+    return leadership(RaftGroupIds.METADATA);
+  }
+
+  /** Waits for a Raft entry. */
+  static <T> T await(Future<T> commit) {
+    return Waiting.result(
+        commit, COMMIT_MAX, ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN, "a Raft entry");
+  }
+
+  /** Commits a command here, on the metadata leader. Returns when the image shows it. */
+  MetadataOutcome commit(MetadataCommand.Builder command) {
+    return shown(await(router.proposeHere(command.build())));
+  }
+
+  MetadataOutcome shown(MetadataOutcome outcome) {
+    await(router.lease().reach(outcome.getRevision()));
+    return outcome;
+  }
+
+  /** The Raft group's leader; 0 if none is known. */
+  int leaderOf(RaftGroupInfo group) {
+    return group.partitions().isEmpty()
+        ? 0
+        : router.leaderOf(group.partitions().get(0)).nodeId(router.nodeId());
+  }
+}

@@ -1,0 +1,84 @@
+package io.flotilla.node.backup;
+
+import io.flotilla.node.backup.format.ManifestIndex;
+import io.flotilla.node.backup.restore.RestoreContext;
+import io.flotilla.node.backup.save.Uploads;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.task.TaskThread;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/** The thread pools of the backup. A thread exists only while there is work. Thread-safe. */
+final class BackupThreads implements AutoCloseable {
+
+  /** This many restores import at a time. */
+  static final int RESTORES_MAX = 2;
+
+  private static final int GROUPS_MAX = 4;
+  private static final int REQUESTS_MAX = 4;
+  private static final int REQUESTS_WAITING_MAX = 32;
+
+  /** A round queues one task for each Raft group. Those of a hanging round pile up. */
+  private static final int TASKS_WAITING_MAX = 10_000;
+
+  private final List<ExecutorService> all = new ArrayList<>();
+
+  /** The steps of a round. Each thread builds one segment in memory. */
+  final Executor groups = pool("flotilla-backup-group", GROUPS_MAX, TASKS_WAITING_MAX);
+
+  /** Rewrites of segments. */
+  final Executor rewrites = pool("flotilla-backup-rewrite", 1, 1);
+
+  /** Deletions of a Raft group's old objects. */
+  final Executor collections = pool("flotilla-backup-delete", 1, REQUESTS_WAITING_MAX);
+
+  /** Operators' requests that use the bucket. */
+  final Executor requests = pool("flotilla-backup-request", REQUESTS_MAX, REQUESTS_WAITING_MAX);
+
+  /** A promotion must not wait behind requests that a hanging bucket holds up. */
+  final Executor promotions = pool("flotilla-promote", 1, REQUESTS_WAITING_MAX);
+
+  final Executor uploads = pool("flotilla-bucket-put", Uploads.COUNT_MAX, TASKS_WAITING_MAX);
+  final Executor readers = pool("flotilla-bucket-get", ManifestIndex.AHEAD_MAX, TASKS_WAITING_MAX);
+
+  /** The imports of the restores, and of one verification. */
+  final Executor workers =
+      pool("flotilla-import", (RESTORES_MAX + 1) * RestoreContext.WORKERS, TASKS_WAITING_MAX);
+
+  private Executor pool(String name, int threads, int waitingMax) {
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            threads,
+            threads,
+            1,
+            TimeUnit.MINUTES,
+            new LinkedBlockingQueue<>(waitingMax),
+            TaskThread.daemons(name),
+            (task, full) -> {
+              throw full.isShutdown()
+                  ? new FlotillaException(
+                      ErrorReason.ERROR_REASON_SHUTTING_DOWN, "the node is stopping")
+                  : FlotillaException.throttled(
+                      "too many tasks wait for the bucket", Duration.ofSeconds(1));
+            });
+    pool.allowCoreThreadTimeOut(true);
+    all.add(pool);
+    return pool;
+  }
+
+  /** Waits only for the threads that read the store. A request to the bucket may hang. */
+  @Override
+  public void close() {
+    all.forEach(ExecutorService::shutdownNow);
+    for (Executor pool : List.of(groups, rewrites)) {
+      TaskThread.end((ExecutorService) pool, "flotilla-backup");
+    }
+  }
+}

@@ -1,0 +1,210 @@
+package io.flotilla.node.backup;
+
+import io.flotilla.node.backup.format.Waiting;
+import io.flotilla.node.backup.save.GroupBackup;
+import io.flotilla.node.backup.save.GroupCollector;
+import io.flotilla.node.backup.save.LostSegments;
+import io.flotilla.node.backup.save.SaveContext;
+import io.flotilla.node.backup.save.Uploads;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.internal.v1.CollectGroup;
+import io.flotilla.proto.internal.v1.DamagedObject;
+import io.flotilla.proto.internal.v1.GroupSaved;
+import io.flotilla.proto.internal.v1.RoundStep;
+import io.flotilla.proto.state.v1.BackupState;
+import io.flotilla.proto.state.v1.PointGroup;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Backs up the Raft groups that this node leads, as the metadata leader directs. Thread-safe. */
+final class LedGroups {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LedGroups.class);
+
+  /** Step 2 starts no segment after this time, so that a backlog does not hold up other groups. */
+  private static final Duration SEGMENTS_MAX = Duration.ofSeconds(10);
+
+  /** A step answers after this time at the latest. Groups that have not finished are behind. */
+  static final Duration NOTING_MAX = Duration.ofSeconds(5);
+
+  static final Duration SAVING_MAX = Duration.ofSeconds(60);
+
+  private record Led(
+      SaveContext context, LocalLeaderLog log, GroupBackup backup, ReentrantLock lock) {}
+
+  private final BackupNode node;
+  private final BackupThreads threads;
+  private final Uploads uploads;
+  private final SecureRandom random = new SecureRandom();
+  private final Map<Long, Led> led = new ConcurrentHashMap<>();
+  private final AtomicBoolean maintaining = new AtomicBoolean();
+
+  LedGroups(BackupNode node, BackupThreads threads, Uploads uploads) {
+    this.node = node;
+    this.threads = threads;
+    this.uploads = uploads;
+  }
+
+  /** What the writers of the present run share. Throws if it is another one. */
+  SaveContext context(long run) {
+    MetadataImage image = node.image();
+    if (!image.backsUp(node.clusterId()) || image.backup().getRun() != run) {
+      throw new FlotillaException(ErrorReason.ERROR_REASON_NO_BACKUP, "the backup was stopped");
+    }
+    return new SaveContext(
+        run, node.folder(image.backup()), uploads, node.time(), random::nextLong);
+  }
+
+  /** Forgets the groups whose leadership or run has ended. */
+  void forgetEnded() {
+    BackupState backup = node.image().backup();
+    led.values()
+        .removeIf(
+            one ->
+                !one.log.leads() || !backup.getRunning() || one.context.run() != backup.getRun());
+  }
+
+  private Led of(long run, long raftGroup) {
+    SaveContext context = context(run);
+    BackupNode.Leadership leadership = node.leadership(raftGroup);
+    if (leadership == null) {
+      throw FlotillaException.notLeader(
+          "node " + node.router().nodeId() + " does not lead it", null);
+    }
+    LocalLeaderLog log = new LocalLeaderLog(node, raftGroup, leadership);
+    return led.compute(
+        raftGroup,
+        (number, known) ->
+            known != null && known.log.leadership().equals(leadership) && known.context.run() == run
+                ? known
+                : new Led(
+                    context, log, new GroupBackup(context, number, log), new ReentrantLock(true)));
+  }
+
+  CompletableFuture<List<GroupSaved>> noteOffsets(RoundStep step) {
+    return each(step, NOTING_MAX, (backup, published) -> backup.noteOffsets(step, published));
+  }
+
+  CompletableFuture<List<GroupSaved>> saveEvents(RoundStep step) {
+    long end = node.time().nanos() + SEGMENTS_MAX.toNanos();
+    return each(
+            step,
+            SAVING_MAX,
+            (backup, published) -> {
+              AtomicBoolean first = new AtomicBoolean(true); // Each group advances in each round.
+              return backup.saveEvents(
+                  step, () -> first.getAndSet(false) || node.time().nanos() - end < 0);
+            })
+        .whenComplete((results, fault) -> startRewrites());
+  }
+
+  private CompletableFuture<List<GroupSaved>> each(
+      RoundStep step, Duration max, BiFunction<GroupBackup, PointGroup, GroupSaved> work) {
+    List<CompletableFuture<GroupSaved>> results = new ArrayList<>();
+    for (PointGroup group : step.getGroupsList()) {
+      String late =
+          "it still waits for the bucket or for a majority, after " + max.toSeconds() + " s";
+      GroupSaved behind =
+          failed(group, new FlotillaException(ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED, late));
+      // A task that has timed out in the queue is skipped.
+      results.add(
+          CompletableFuture.supplyAsync(
+                  () ->
+                      locked(
+                          of(step.getRun(), group.getRaftGroup()),
+                          max,
+                          one -> work.apply(one, group),
+                          behind),
+                  threads.groups)
+              .completeOnTimeout(behind, max.toMillis(), TimeUnit.MILLISECONDS)
+              .exceptionally(fault -> failed(group, BackupPeers.rejection(fault))));
+    }
+    return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
+        .thenApply(done -> results.stream().map(CompletableFuture::join).toList());
+  }
+
+  private static <T> T locked(Led one, Duration max, Function<GroupBackup, T> work, T busy) {
+    try {
+      if (!one.lock.tryLock(max.toMillis(), TimeUnit.MILLISECONDS)) {
+        return busy;
+      }
+    } catch (InterruptedException e) {
+      throw Waiting.interrupted();
+    }
+    try {
+      return work.apply(one.backup);
+    } finally {
+      one.lock.unlock();
+    }
+  }
+
+  static GroupSaved failed(PointGroup group, FlotillaException why) {
+    return GroupSaved.newBuilder()
+        .setGroup(PointGroup.newBuilder().setRaftGroup(group.getRaftGroup()))
+        .setError(why.reason())
+        .setMessage(String.valueOf(why.getMessage()))
+        .build();
+  }
+
+  private void startRewrites() {
+    if (maintaining.compareAndSet(false, true)) {
+      threads.rewrites.execute(
+          () -> {
+            try {
+              List<Led> busy = new ArrayList<>(led.values());
+              while (!busy.isEmpty()) {
+                busy.removeIf(one -> !rewrite(one));
+              }
+            } finally {
+              maintaining.set(false);
+            }
+          });
+    }
+  }
+
+  private boolean rewrite(Led one) {
+    try {
+      return one.equals(led.get(one.log.raftGroup()))
+          && locked(one, Duration.ZERO, GroupBackup::maintain, false);
+    } catch (RuntimeException e) {
+      // The rounds report faults of the bucket and of the Raft group.
+      LOG.debug(
+          "rewrite failed; retrying raftGroup={}", one.log.raftGroup(), BackupPeers.rejection(e));
+      return false;
+    }
+  }
+
+  CompletableFuture<Void> collect(CollectGroup task) {
+    return CompletableFuture.runAsync(
+        () -> {
+          Led one = of(task.getRun(), task.getOldest().getRaftGroup());
+          new GroupCollector(one.context.folder(), threads.readers)
+              .run(task.getOldest(), one.log, one.backup.lost());
+        },
+        threads.collections);
+  }
+
+  void damaged(DamagedObject object) {
+    LostSegments lost = of(node.image().backup().getRun(), object.getRaftGroup()).backup.lost();
+    if (object.hasSegment()) {
+      lost.add(PartitionId.of(object.getPartitionId()), object.getSegment());
+    } else {
+      lost.addManifest();
+    }
+  }
+}

@@ -1,0 +1,81 @@
+package io.flotilla.node.backup;
+
+import io.flotilla.node.backup.save.LeaderLog;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.partition.GroupCommitter;
+import io.flotilla.node.partition.Partition;
+import io.flotilla.node.store.Snapshot;
+import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.PartitionCommand;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+
+/** One leadership of a Raft group on this node. Thread-safe. */
+record LocalLeaderLog(BackupNode node, long raftGroup, BackupNode.Leadership leadership)
+    implements LeaderLog {
+
+  /** Whether the leadership lasts. */
+  boolean leads() {
+    return leadership.equals(node.leadership(raftGroup));
+  }
+
+  @Override
+  public MetadataImage image() {
+    return node.image();
+  }
+
+  @Override
+  public List<AppendOutcome> commit(List<PartitionCommand> commands) {
+    GroupCommitter committer = committer();
+    List<CompletableFuture<AppendOutcome>> outcomes =
+        commands.stream().map(committer::backupCommand).toList();
+    if (commands.isEmpty()) {
+      BackupNode.await(committer.barrier());
+    }
+    List<AppendOutcome> all = outcomes.stream().map(BackupNode::await).toList();
+    var unused = committer(); // Another leader may have come and gone.
+    return all;
+  }
+
+  private GroupCommitter committer() {
+    RaftGroupInfo group = image().group(raftGroup);
+    Partition open =
+        group == null
+            ? null
+            : group.partitions().stream()
+                .map(node.router()::readable)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
+    if (open == null || !leads()) {
+      throw FlotillaException.notLeader(
+          "node " + node.router().nodeId() + " does not lead it", null);
+    }
+    return open.committer();
+  }
+
+  @Override
+  public Snapshot snapshot() {
+    return node.store().snapshot();
+  }
+
+  @Override
+  public void holdCompaction(PartitionId partition, boolean hold) {
+    Partition open = node.partitions().get(partition);
+    if (open != null) {
+      open.cleanup().holdCompaction(hold);
+    }
+  }
+
+  @Override
+  public void corrupt(PartitionId partition) {
+    Partition open = node.partitions().get(partition);
+    if (open != null) {
+      open.foundCorrupt();
+    }
+  }
+}

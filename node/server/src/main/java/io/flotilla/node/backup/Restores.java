@@ -1,0 +1,284 @@
+package io.flotilla.node.backup;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.common.collect.Iterables;
+import io.flotilla.node.backup.format.BackupFolder;
+import io.flotilla.node.backup.restore.RestoreContext;
+import io.flotilla.node.backup.restore.RestorePlan;
+import io.flotilla.node.backup.restore.Restorer;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.MetadataLimits;
+import io.flotilla.node.core.metadata.RestoreRules;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.state.v1.AlterRestore;
+import io.flotilla.proto.state.v1.CreateTopic;
+import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.MetadataOutcome;
+import io.flotilla.proto.state.v1.RestoreJob;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Begins, runs and ends restores, on the metadata leader. Thread-safe. The methods that return no
+ * future block.
+ */
+public final class Restores {
+
+  /** A promotion goes ahead when the standby has imported nothing for this long. */
+  private static final Duration STALL_MAX = Duration.ofSeconds(5);
+
+  private static final Duration POLL = Duration.ofMillis(20);
+
+  /** A promotion that is repeated within this time succeeds again. */
+  private static final long REPEAT_MS = 60_000;
+
+  private final BackupNode node;
+  private final ClusterTarget target;
+  private final RestoreContext context;
+  private final Semaphore turns = new Semaphore(BackupThreads.RESTORES_MAX);
+  private final Map<Long, RunningRestore> running = new ConcurrentHashMap<>();
+  private BackupNode.@Nullable Leadership leadership; // Confined to the thread of reconcile.
+
+  Restores(BackupNode node, ClusterTarget target, RestoreContext context) {
+    this.node = node;
+    this.target = target;
+    this.context = context;
+  }
+
+  private Stream<RestoreJob> active() {
+    return node.image().backup().getRestoresList().stream().filter(job -> !job.getEnded());
+  }
+
+  /** Runs the restores that the metadata lists, while this node leads it. */
+  void reconcile(BackupNode.@Nullable Leadership now) {
+    Map<Long, RestoreJob> wanted = new HashMap<>();
+    active().filter(job -> now != null).forEach(job -> wanted.put(job.getNumber(), job));
+    for (long number : List.copyOf(running.keySet())) {
+      if (!wanted.containsKey(number) || !Objects.equals(now, leadership)) {
+        requireNonNull(running.remove(number)).close();
+      }
+    }
+    leadership = now;
+    wanted.keySet().removeAll(running.keySet());
+    for (RestoreJob job : wanted.values()) {
+      BackupFolder folder = new BackupFolder(node.buckets().open(job.getUrl()), job.getClusterId());
+      RunningRestore one =
+          new RunningRestore(job, new Restorer(job.getNumber(), folder, target, context), turns);
+      running.put(job.getNumber(), one);
+      one.wake();
+    }
+  }
+
+  /** The restores in progress, and the last ones that have ended. */
+  public List<RestoreStatus> all() {
+    MetadataImage image = node.image();
+    return image.backup().getRestoresList().stream().map(job -> status(job, image)).toList();
+  }
+
+  private RestoreStatus status(long number) {
+    return all().stream().filter(one -> one.job().getNumber() == number).findAny().orElseThrow();
+  }
+
+  private RestoreStatus status(RestoreJob job, MetadataImage image) {
+    if (job.getEnded()) {
+      int topics = job.getFollow() ? job.getOpenedTopics() : job.getTopicCount();
+      int left = Math.max(0, topics - job.getOpenedTopics());
+      return new RestoreStatus(
+          job, left, topics, job.getCancelled() ? 0 : job.getBytes(), "", false, 0);
+    }
+    List<TopicInfo> topics = image.restoringTopics(job.getNumber());
+    List<String> lacks = lacks(topics);
+    RunningRestore one = running.get(job.getNumber());
+    FlotillaException why = one == null ? null : one.obstacle();
+    long bytesLeft = one == null ? -1 : one.restorer.bytesLeft();
+    String stopped =
+        topics.stream()
+            .filter(topic -> !topic.restoring().getStopped().isEmpty())
+            .map(topic -> lack(topic) + ". It keeps its events. To import it anew, delete it here")
+            .findFirst()
+            .orElse("");
+    return new RestoreStatus(
+        job,
+        job.getCreated() ? lacks.size() : job.getTopicCount(),
+        job.getCreated() && job.getFollow() ? topics.size() : job.getTopicCount(),
+        bytesLeft < 0 ? 0 : Math.max(0, job.getBytes() - bytesLeft),
+        why == null ? stopped : String.valueOf(why.getMessage()),
+        why == null ? !stopped.isEmpty() : RunningRestore.needsOperator(why),
+        one == null ? 0 : one.restorer.checkedUnixMs());
+  }
+
+  private static List<String> lacks(List<TopicInfo> topics) {
+    return topics.stream()
+        .filter(
+            topic -> !topic.restoring().getReadable() || !topic.restoring().getStopped().isEmpty())
+        .map(Restores::lack)
+        .toList();
+  }
+
+  private static String lack(TopicInfo topic) {
+    String stopped = topic.restoring().getStopped();
+    return "topic "
+        + topic.name()
+        + (stopped.isEmpty()
+            ? " is not completely imported"
+            : " has stopped following: " + stopped);
+  }
+
+  /**
+   * Begins a restore. If the same one is in progress, returns that.
+   *
+   * @param anyPoint whether the request names no point, so that a retry may have planned a newer
+   *     one
+   */
+  public RestoreStatus begin(RestorePlan plan, boolean anyPoint, boolean validateOnly) {
+    RestoreJob job = plan.job();
+    RestoreJob same =
+        active()
+            .filter(other -> identity(other).equals(identity(job)))
+            .filter(
+                other -> anyPoint || job.getPartial() || other.getPoint().equals(job.getPoint()))
+            .findAny()
+            .orElse(null);
+    if (same != null && !validateOnly) {
+      target.alter(
+          AlterRestore.newBuilder()
+              .setNumber(same.getNumber())
+              .setJob(RestoreJob.newBuilder().setPartial(job.getPartial()))
+              .build());
+      Optional.ofNullable(running.get(same.getNumber())).ifPresent(RunningRestore::retry);
+      return status(same.getNumber());
+    }
+    MetadataImage image = node.image();
+    RestoreRules.requireMayBegin(job, image.backup(), image.topics());
+    if (!job.getTopic().isEmpty()) {
+      node.controller()
+          .validate(
+              CreateTopic.newBuilder()
+                  .setName(job.getTopic())
+                  .setPartitions(plan.topics().get(0).getPartitions())
+                  .build());
+    }
+    if (validateOnly) {
+      return new RestoreStatus(
+          plan.measured(target, context),
+          job.getTopicCount(),
+          job.getTopicCount(),
+          0,
+          "",
+          false,
+          0);
+    }
+    var command =
+        MetadataCommand.newBuilder().setAlterRestore(AlterRestore.newBuilder().setJob(job));
+    return status(node.commit(command).getRestore());
+  }
+
+  private static List<Object> identity(RestoreJob job) {
+    return List.of(
+        job.getUrl(), job.getClusterId(), job.getTopic(), job.getSourceTopicId(), job.getFollow());
+  }
+
+  /** Ends a restore, and deletes its closed topics. Null if no restore has this id. */
+  public @Nullable CompletableFuture<MetadataOutcome> cancel(String id) {
+    RestoreJob job =
+        node.image().backup().getRestoresList().stream()
+            .filter(one -> RestoreStatus.id(one.getNumber()).equals(id))
+            .findAny()
+            .orElse(null);
+    if (job == null) {
+      return null;
+    }
+    if (job.getCancelled()) {
+      return CompletableFuture.completedFuture(MetadataOutcome.getDefaultInstance());
+    }
+    if (job.getFollow() && job.getReachedUnixMs() != 0 && !job.getEnded()) {
+      throw FlotillaException.invalid(
+          "cancelling "
+              + id
+              + " would delete all topics of this standby. To stop following, run flotilla"
+              + " cluster promote");
+    }
+    AlterRestore.Builder change = AlterRestore.newBuilder().setNumber(job.getNumber());
+    change.getJobBuilder().setEnded(true).setCancelled(true);
+    return node.router().proposeHere(MetadataCommand.newBuilder().setAlterRestore(change).build());
+  }
+
+  /** Lets a standby import what it can reach within a time, and opens its topics. */
+  RestoreStatus promote(boolean partial, Duration max) {
+    MetadataImage before = node.image();
+    RestoreJob job =
+        before.backup().getRestoresList().stream()
+            .filter(one -> one.getFollow() && !one.getCancelled())
+            .reduce((earlier, later) -> later)
+            .filter(
+                one ->
+                    !one.getEnded()
+                        || node.time().unixMs() - before.backup().getPromotedUnixMs() < REPEAT_MS)
+            .orElseThrow(() -> FlotillaException.invalid("this cluster is not a standby"));
+    long number = job.getNumber();
+    if (job.getEnded()) {
+      return status(number);
+    }
+    List<String> lacks = new ArrayList<>();
+    if (!catchUp(number, max)) {
+      lacks.add("newer points are still being imported");
+    }
+    RestoreStatus now = status(number);
+    if (!now.job().getCreated()) {
+      lacks.add("the topics are not created yet");
+    }
+    lacks.addAll(lacks(node.image().restoringTopics(number)));
+    if (!lacks.isEmpty() && !partial) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE,
+          lacks.get(0)
+              + (lacks.size() > 1 ? ", and " + (lacks.size() - 1) + " more" : "")
+              + ". Accept that with --partial");
+    }
+    RestoreJob.Builder end =
+        RestoreJob.newBuilder()
+            .setEnded(true)
+            .addAllGaps(Iterables.limit(lacks, MetadataLimits.RESTORE_NOTES_MAX));
+    if (now.checkedUnixMs() == 0 || !now.obstacle().isEmpty()) {
+      end.addWarnings(
+          "the source may have newer points: "
+              + (now.obstacle().isEmpty() ? "the bucket does not answer" : now.obstacle()));
+    }
+    target.alter(AlterRestore.newBuilder().setNumber(number).setJob(end).build());
+    return status(number);
+  }
+
+  /** False if the time ran out while the import still advanced. */
+  private boolean catchUp(long number, Duration max) {
+    long askedMs = node.time().unixMs();
+    long begin = node.time().nanos();
+    long advanced = begin;
+    RestoreStatus last = null;
+    Optional.ofNullable(running.get(number)).ifPresent(RunningRestore::retry);
+    while (node.time().nanos() - begin < max.toNanos()) {
+      RestoreStatus now = status(number);
+      advanced = now.equals(last) ? advanced : node.time().nanos();
+      last = now;
+      if (Math.max(now.checkedUnixMs(), now.job().getReachedUnixMs()) >= askedMs
+          || node.time().nanos() - advanced > STALL_MAX.toNanos()
+          || Optional.ofNullable(running.get(number)).map(RunningRestore::obstacle).isPresent()) {
+        return true;
+      }
+      target.awaitChange(POLL);
+    }
+    return false;
+  }
+}

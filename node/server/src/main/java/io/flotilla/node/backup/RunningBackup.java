@@ -1,0 +1,298 @@
+package io.flotilla.node.backup;
+
+import io.flotilla.node.backup.format.PointName;
+import io.flotilla.node.backup.save.Catalogs;
+import io.flotilla.node.backup.save.Collector;
+import io.flotilla.node.backup.save.Rounds;
+import io.flotilla.node.backup.save.SaveContext;
+import io.flotilla.node.backup.save.SaveLimits;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.NodeInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.internal.v1.GroupSaved;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.task.TaskThread;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Repeats the rounds and the collector, during one leadership of the metadata and one run. Each has
+ * a thread. Thread-safe.
+ */
+final class RunningBackup implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RunningBackup.class);
+
+  /** The least time between two rounds, however many callers wait. */
+  private static final long GAP_MS_MIN = 100;
+
+  /** After a round that was not whole, the next one comes this soon. The pause then doubles. */
+  private static final long RETRY_MS = 250;
+
+  /** A caller gets a fault of the bucket after this many rounds. */
+  private static final int FAULTS_MAX = 2;
+
+  private static final long COLLECT_RETRY_MS_MAX = 10 * 60_000;
+
+  /** A caller that waits for a point. Without topics it needs a new point that is whole. */
+  private record Waiter(
+      Set<Integer> topicIds, CompletableFuture<Rounds.Result> done, AtomicInteger faults) {}
+
+  final long run;
+  final LocalMetadataLeader leader;
+
+  private final BackupNode node;
+  private final Rounds rounds;
+  private final Collector collector;
+  private final TaskThread thread =
+      new TaskThread("flotilla-backup-round", "a round of the backup failed; retrying");
+  private final TaskThread collecting =
+      new TaskThread("flotilla-backup-collect", "could not delete old objects; retrying");
+  private final Set<Waiter> waiters = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean woken = new AtomicBoolean();
+  private final AtomicBoolean collects = new AtomicBoolean();
+
+  private volatile BackupStatus status;
+  private volatile String collectorProblem = "";
+  private volatile long collectAfterNanos;
+
+  // Confined to the rounds' thread.
+  private Runnable cancelNext = () -> {};
+  private long beganNanos;
+  private int failures;
+
+  RunningBackup(SaveContext context, LocalMetadataLeader leader, Executor readers) {
+    this.run = context.run();
+    this.leader = leader;
+    this.node = leader.node();
+    this.rounds =
+        new Rounds(context, leader, new Catalogs(node.defaults(), node.config().batchBytesMax()));
+    this.collector = new Collector(context, leader, readers);
+    this.collectAfterNanos = node.time().nanos();
+    this.beganNanos = collectAfterNanos - TimeUnit.MILLISECONDS.toNanos(GAP_MS_MIN);
+    // Until the first round, only the point that an earlier leader has confirmed is known.
+    PointName known = PointName.parse(leader.writers().getUploadedPoint());
+    long to = known != null && known.whole() ? known.endedUnixMs() : 0;
+    this.status = new BackupStatus(0, to, "", List.of(), "", List.of(), 0);
+  }
+
+  BackupStatus status() {
+    BackupStatus now = status;
+    PointName oldest = rounds.oldest();
+    return new BackupStatus(
+        oldest == null ? 0 : oldest.endedUnixMs(),
+        now.toUnixMs(),
+        now.problem(),
+        now.behind(),
+        collectorProblem,
+        now.lostObjects(),
+        now.missedEvents());
+  }
+
+  /** Starts a round soon, as after a change of the settings. */
+  void wake() {
+    if (woken.compareAndSet(false, true)) {
+      thread.execute(
+          () -> {
+            woken.set(false);
+            schedule(failures == 0 ? GAP_MS_MIN : RETRY_MS);
+          });
+    }
+  }
+
+  /** Lets the collector try again, because what has stopped it may be gone. */
+  void wakeCollector() {
+    collectAfterNanos = node.time().nanos();
+    wake();
+  }
+
+  private void schedule(long afterBeginMs) {
+    cancelNext.run();
+    long left = beganNanos + TimeUnit.MILLISECONDS.toNanos(afterBeginMs) - node.time().nanos();
+    cancelNext = thread.after(Duration.ofNanos(Math.max(0, left)), this::round);
+  }
+
+  /**
+   * Completes when the newest point has all that was acknowledged before the call.
+   *
+   * @param topicIds only of these topics; empty = of all, in a new point
+   */
+  CompletableFuture<Rounds.Result> await(Set<Integer> topicIds, Duration max) {
+    Waiter waiter = new Waiter(topicIds, new CompletableFuture<>(), new AtomicInteger());
+    waiters.add(waiter);
+    wake();
+    return waiter
+        .done
+        .orTimeout(Math.max(1, max.toMillis()), TimeUnit.MILLISECONDS)
+        .handle(
+            (result, fault) -> {
+              waiters.remove(waiter);
+              if (fault instanceof TimeoutException) {
+                throw new FlotillaException(
+                    ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE, obstacle(topicIds));
+              } else if (fault != null) {
+                throw BackupPeers.rejection(fault);
+              }
+              return result;
+            });
+  }
+
+  private String obstacle(Set<Integer> topicIds) {
+    BackupStatus now = status;
+    MetadataImage image = node.image();
+    return now.behind().stream()
+        .filter(
+            one ->
+                topicIds.isEmpty()
+                    || groups(topicIds, image).contains(one.getGroup().getRaftGroup()))
+        .map(
+            one ->
+                "Raft group " + one.getGroup().getRaftGroup() + " is behind: " + one.getMessage())
+        .findFirst()
+        .orElse(
+            now.problem().isEmpty() ? "a round of the backup is still in progress" : now.problem());
+  }
+
+  private static Set<Long> groups(Set<Integer> topicIds, MetadataImage image) {
+    return topicIds.stream()
+        .map(image::topic)
+        .filter(Objects::nonNull)
+        .flatMap(topic -> topic.groups().stream())
+        .collect(Collectors.toSet());
+  }
+
+  private void round() {
+    beganNanos = node.time().nanos();
+    List<Waiter> served = List.copyOf(waiters);
+    boolean uploading = false;
+    failures++;
+    try {
+      Rounds.Result result = rounds.run(served.stream().anyMatch(one -> one.topicIds.isEmpty()));
+      failures = result.whole() ? 0 : failures;
+      note(result);
+      served.forEach(one -> answer(one, result));
+      uploading =
+          result.results().stream()
+              .anyMatch(one -> one.getError() == ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE);
+      collectIfDue();
+    } finally {
+      long intervalMs = node.image().backup().getIntervalMs();
+      boolean awaited = waiters.stream().anyMatch(one -> !one.done.isDone());
+      long retryMs =
+          awaited || uploading ? RETRY_MS : RETRY_MS << Math.min(Math.max(failures - 1, 0), 20);
+      schedule(failures == 0 && !awaited ? intervalMs : Math.min(intervalMs, retryMs));
+    }
+  }
+
+  private void note(Rounds.Result result) {
+    BackupStatus before = status;
+    List<GroupSaved> behind =
+        result.results().stream()
+            .filter(one -> one.getError() != ErrorReason.ERROR_REASON_UNSPECIFIED)
+            .toList();
+    FlotillaException fault = fault(result);
+    String problem = fault == null ? "" : String.valueOf(fault.getMessage());
+    if (problem.isEmpty() != before.problem().isEmpty()) {
+      LOG.warn(
+          problem.isEmpty() ? "the backup works again{}" : "the backup fails; retrying: {}",
+          problem);
+    }
+    long missed = result.results().stream().mapToLong(GroupSaved::getMissedEvents).sum();
+    if (missed > 0) {
+      LOG.warn("events were deleted before they were backed up events={}", missed);
+    }
+    status =
+        new BackupStatus(
+            0,
+            result.whole() ? result.beganUnixMs() : before.toUnixMs(),
+            problem,
+            behind,
+            "",
+            result.results().stream().flatMap(one -> one.getLostSegmentsList().stream()).toList(),
+            before.missedEvents() + missed);
+  }
+
+  /** The round's own fault, or else a Raft group's fault of the bucket. */
+  private static @Nullable FlotillaException fault(Rounds.Result result) {
+    return result.problem() != null
+        ? result.problem()
+        : result.results().stream()
+            .filter(one -> one.getError() == ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE)
+            .map(one -> new FlotillaException(one.getError(), one.getMessage()))
+            .findFirst()
+            .orElse(null);
+  }
+
+  private void answer(Waiter waiter, Rounds.Result result) {
+    MetadataImage image = node.image();
+    boolean saved =
+        waiter.topicIds.isEmpty()
+            ? result.whole()
+            : result.current().containsAll(groups(waiter.topicIds, image))
+                && waiter.topicIds.stream()
+                    .allMatch(
+                        id -> image.topic(id) == null || result.topicIds().contains((long) id));
+    FlotillaException fault = fault(result);
+    if (saved) {
+      waiter.done.complete(result);
+    } else if (fault != null
+        && fault.reason() == ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE
+        && waiter.faults.incrementAndGet() >= FAULTS_MAX) {
+      waiter.done.completeExceptionally(fault);
+    }
+  }
+
+  private void collectIfDue() {
+    MetadataImage image = node.image();
+    long periodMs = SaveLimits.periodMs(image.backup().getKeepMs());
+    OptionalLong now = node.trusted().now(image.voters().stream().map(NodeInfo::nodeId).toList());
+    if (now.isEmpty()
+        || Math.abs(now.getAsLong() - image.backup().getCollectedUnixMs()) < periodMs
+        || node.time().nanos() - collectAfterNanos < 0
+        || !collects.compareAndSet(false, true)) {
+      return;
+    }
+    collecting.execute(
+        () -> {
+          try {
+            collector.run(now.getAsLong(), rounds::collected);
+            collectorProblem = "";
+          } catch (RuntimeException e) {
+            String why = String.valueOf(BackupPeers.rejection(e).getMessage());
+            if (!why.equals(collectorProblem)) {
+              LOG.warn("old objects of the backup are not deleted; retrying: {}", why);
+            }
+            collectorProblem = why;
+            collectAfterNanos =
+                node.time().nanos()
+                    + TimeUnit.MILLISECONDS.toNanos(Math.min(periodMs, COLLECT_RETRY_MS_MAX));
+          } finally {
+            collects.set(false);
+          }
+        });
+  }
+
+  /** Fails the waiting callers, so that they ask the next leader. */
+  @Override
+  public void close() {
+    FlotillaException ended =
+        FlotillaException.notLeader("this node no longer runs the backup", null);
+    waiters.forEach(one -> one.done.completeExceptionally(ended));
+    thread.close();
+    collecting.close();
+  }
+}

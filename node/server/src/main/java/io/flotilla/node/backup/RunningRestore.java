@@ -1,0 +1,107 @@
+package io.flotilla.node.backup;
+
+import io.flotilla.node.backup.restore.Restorer;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.state.v1.RestoreJob;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.retry.ErrorClass;
+import io.flotilla.task.TaskThread;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Repeats the steps of one restore on its own thread, until it is closed. Thread-safe. */
+final class RunningRestore implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RunningRestore.class);
+  private static final long RETRY_MS_MIN = 250;
+  private static final long RETRY_MS_MAX = 30_000;
+  private static final long STANDBY_RETRY_MS_MAX = 5_000;
+
+  /** Faults that pass without a change of the restore. */
+  private static final Set<ErrorReason> WAITS =
+      Set.of(
+          ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE,
+          ErrorReason.ERROR_REASON_DISK_FULL,
+          ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION);
+
+  final Restorer restorer;
+
+  private final RestoreJob job;
+  private final Semaphore turns;
+  private final TaskThread thread =
+      new TaskThread("flotilla-restore", "a restore failed; retrying");
+  private volatile @Nullable FlotillaException obstacle;
+
+  // Confined to the thread.
+  private Runnable cancelNext = () -> {};
+  private long retryMs = RETRY_MS_MIN;
+
+  /**
+   * @param turns limits the restores that hold segments in memory
+   */
+  RunningRestore(RestoreJob job, Restorer restorer, Semaphore turns) {
+    this.job = job;
+    this.restorer = restorer;
+    this.turns = turns;
+  }
+
+  /** Runs a step soon. */
+  void wake() {
+    thread.execute(this::step);
+  }
+
+  /** Why the last step has failed; null if it has not. */
+  @Nullable FlotillaException obstacle() {
+    return obstacle;
+  }
+
+  static boolean needsOperator(FlotillaException why) {
+    return !ErrorClass.isTransient(why.reason()) && !WAITS.contains(why.reason());
+  }
+
+  private void step() {
+    cancelNext.run();
+    Duration pause = Duration.ofMillis(retryMs);
+    if (!turns.tryAcquire()) {
+      obstacle = FlotillaException.throttled("it waits for earlier restores", pause);
+    } else {
+      try {
+        // Otherwise a long import would show a fault that has passed.
+        obstacle =
+            job.getFollow() || (obstacle != null && needsOperator(obstacle)) ? obstacle : null;
+        pause = restorer.step();
+        obstacle = null;
+        retryMs = RETRY_MS_MIN;
+      } catch (RuntimeException e) {
+        failed(BackupPeers.rejection(e));
+      } finally {
+        turns.release();
+      }
+    }
+    cancelNext = thread.after(pause, this::step);
+  }
+
+  private void failed(FlotillaException why) {
+    if (retryMs == RETRY_MS_MIN) {
+      LOG.warn("{} waits: {}", RestoreStatus.id(job.getNumber()), why.getMessage());
+    }
+    obstacle = why;
+    boolean rare = needsOperator(why) && !job.getFollow();
+    retryMs = Math.min(2 * retryMs, rare ? RETRY_MS_MAX : STANDBY_RETRY_MS_MAX);
+  }
+
+  /** Forgets the last failure, because the restore has changed. */
+  void retry() {
+    obstacle = null;
+    wake();
+  }
+
+  @Override
+  public void close() {
+    thread.close();
+  }
+}

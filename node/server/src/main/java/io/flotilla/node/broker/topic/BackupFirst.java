@@ -1,0 +1,82 @@
+package io.flotilla.node.broker.topic;
+
+import com.google.common.collect.Comparators;
+import io.flotilla.node.backup.Backups;
+import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.broker.request.Retrying;
+import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.router.Router;
+import io.flotilla.proto.state.v1.Cleanup;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Resource;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Backs topics up before a request deletes their events, so that the deletion can be undone.
+ * Thread-safe; non-blocking.
+ */
+public record BackupFirst(Router router, Backups backups) {
+
+  private static final Duration WAIT_MAX = Duration.ofSeconds(15);
+
+  private boolean covers(TopicInfo topic) {
+    return backups.runs() && topic.isBackedUp() && !topic.isRestoring();
+  }
+
+  /**
+   * Completes with a time at which a restore has all present events; 0 if the topics are not backed
+   * up. Fails with BACKUP_INCOMPLETE.
+   */
+  CompletableFuture<Long> run(List<TopicInfo> topics, RequestContext context) {
+    List<Integer> ids = topics.stream().filter(this::covers).map(TopicInfo::topicId).toList();
+    if (ids.isEmpty()) {
+      return CompletableFuture.completedFuture(0L);
+    }
+    Duration max = Comparators.min(WAIT_MAX, context.left().multipliedBy(3).dividedBy(4));
+    RequestContext waiting = RequestContext.of(context.caller(), max, context.account());
+    return new Retrying(waiting, true)
+        .run(() -> backups.saveTopics(ids, waiting.left()))
+        .handleAsync(
+            (done, fault) -> {
+              if (fault == null) {
+                return backups.unixMs() + 1;
+              }
+              FlotillaException why = StatusMapper.rejection(fault);
+              if (why.reason() == ErrorReason.ERROR_REASON_NO_BACKUP) {
+                return 0L; // It was stopped meanwhile.
+              }
+              // Not every user may know the bucket, or the other topics.
+              boolean told =
+                  context.caller().may(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_CLUSTER, "");
+              throw new FlotillaException(
+                  ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE,
+                  ("nothing was changed, because the newest events could not be backed up"
+                          + " first%s. To go ahead without them, use --skip-backup")
+                      .formatted(told ? " (" + why.getMessage() + ")" : ""));
+            },
+            context.account());
+  }
+
+  /** Until when events that are deleted now can be restored; 0 if they are not backed up. */
+  long restorableUntil(TopicInfo topic) {
+    return covers(topic) ? backups.unixMs() + router.image().backup().getKeepMs() : 0;
+  }
+
+  /** Whether new settings may remove events that the old ones keep. */
+  static boolean removesMore(StoredTopicSettings before, StoredTopicSettings after) {
+    boolean deletes = after.getCleanup() != Cleanup.CLEANUP_COMPACT;
+    boolean lower =
+        Long.compareUnsigned(after.getRetentionMs(), before.getRetentionMs()) < 0 // -1 = no limit
+            || Long.compareUnsigned(after.getRetentionBytes(), before.getRetentionBytes()) < 0;
+    boolean otherPolicy =
+        after.getCleanup() != before.getCleanup() && before.getCleanup() != Cleanup.CLEANUP_BOTH;
+    return !after.getRetentionPaused()
+        && (before.getRetentionPaused() || otherPolicy || (deletes && lower));
+  }
+}

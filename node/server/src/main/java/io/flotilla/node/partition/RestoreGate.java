@@ -1,0 +1,36 @@
+package io.flotilla.node.partition;
+
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps clients out of a topic while a restore fills it. The topic is closed from its creation on,
+ * so metadata that is out of date can only keep them out longer. Thread-safe.
+ */
+public record RestoreGate(int topicId, Supplier<MetadataImage> image) {
+
+  /** The error for a publish, a trim or a use of committed offsets; null if they are allowed. */
+  public @Nullable FlotillaException ofWrite() {
+    TopicInfo topic = image.get().topic(topicId);
+    return topic != null && topic.isRestoring() ? topic.restoringError() : null;
+  }
+
+  /** The error for a read; null if it is allowed, as on a standby. */
+  public @Nullable FlotillaException ofRead() {
+    TopicInfo topic = image.get().topic(topicId);
+    return topic != null && topic.isRestoring() && !topic.restoring().getReadable()
+        ? topic.restoringError()
+        : null;
+  }
+
+  /** Throws the error for a read. An offset beyond the present end may yet become valid. */
+  public void requireReadable() {
+    FlotillaException restoring = ofRead();
+    if (restoring != null) {
+      throw restoring;
+    }
+  }
+}

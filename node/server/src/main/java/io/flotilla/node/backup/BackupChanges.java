@@ -20,9 +20,6 @@ import io.flotilla.proto.state.v1.BackupState;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.PointWriters;
 import io.flotilla.proto.types.v1.ErrorReason;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -95,7 +92,7 @@ record BackupChanges(BackupNode node, BackupPeers peers) {
     node.commit(
         MetadataCommand.newBuilder()
             .setAlterBackup(AlterBackup.newBuilder().setStart(wanted).setRun(before.getRun())));
-    if (node.folder(wanted).bucket().isFolder() && isOnDataDisk(Path.of(wanted.getUrl()))) {
+    if (node.isOnDataDisk(node.folder(wanted))) {
       warnings.add(
           "the folder is on the same disk as a node's data. That undoes a deletion, but"
               + " not the loss"
@@ -111,14 +108,6 @@ record BackupChanges(BackupNode node, BackupPeers peers) {
           field + " is " + given + "; allowed are " + min + " to " + max);
     }
     return given != 0 ? given : before != 0 ? before : usual;
-  }
-
-  private boolean isOnDataDisk(Path folder) {
-    try {
-      return Files.getFileStore(folder).equals(Files.getFileStore(node.config().dir()));
-    } catch (IOException e) {
-      return false; // The rounds report a folder that cannot be used.
-    }
   }
 
   /** Every node reads what this one has written, and writes, too. */

@@ -2,6 +2,7 @@ package io.flotilla.node.backup;
 
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.Waiting;
+import io.flotilla.node.bucket.Bucket;
 import io.flotilla.node.bucket.Buckets;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.controller.Controller;
@@ -9,6 +10,7 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.SettingRules;
 import io.flotilla.node.disk.FullDisks;
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.model.TrustedTime;
 import io.flotilla.node.partition.PartitionSet;
@@ -22,6 +24,9 @@ import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
@@ -86,6 +91,27 @@ public record BackupNode(
   /** The folder of this cluster's backup. */
   BackupFolder folder(BackupState backup) {
     return new BackupFolder(buckets.open(backup.getUrl()), backup.getClusterId());
+  }
+
+  /** Whether a backup is on the same file system as this node's data. Blocks. */
+  boolean isOnDataDisk(BackupFolder folder) {
+    try {
+      Bucket bucket = folder.bucket();
+      return bucket.isFolder()
+          && Files.getFileStore(Path.of(bucket.url())).equals(Files.getFileStore(config.dir()));
+    } catch (IOException e) {
+      return false; // The next request to the folder reports that.
+    }
+  }
+
+  /** The last free space of a disk is for the Raft logs and the store. */
+  void requireRoom(BackupFolder folder) {
+    if (disks.isFull(config.id()) && isOnDataDisk(folder)) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE,
+          "%s is on the disk of node %d, which is full"
+              .formatted(folder.bucket().url(), config.id()));
+    }
   }
 
   /** A Raft group's leadership on this node. A leader's memory is valid only during one. */

@@ -45,8 +45,7 @@ public final class Backups implements AutoCloseable {
 
   private final BackupNode node;
   private final BackupThreads threads = new BackupThreads();
-  private final Uploads uploads =
-      new Uploads(threads.uploads, SaveLimits.forHeap(Runtime.getRuntime().maxMemory()));
+  private final Uploads uploads;
   private final TaskThread thread =
       new TaskThread("flotilla-backup", "could not run the backup; retrying");
   private final AtomicBoolean due = new AtomicBoolean();
@@ -67,6 +66,8 @@ public final class Backups implements AutoCloseable {
 
   public Backups(BackupNode node) {
     this.node = node;
+    SaveLimits limits = SaveLimits.forHeap(Runtime.getRuntime().maxMemory());
+    this.uploads = new Uploads(threads.uploads, limits, node::requireRoom);
     this.peers = new BackupPeers(node, this::run);
     this.groups = new LedGroups(node, threads, uploads);
     this.changes = new BackupChanges(node, peers);

@@ -40,6 +40,11 @@ final class RunningBackup implements AutoCloseable {
   /** The least time between two rounds, however many callers wait. */
   private static final long GAP_MS_MIN = 100;
 
+  /** After a new point it is this share of the interval, because each point costs uploads. */
+  private static final long GAPS_AN_INTERVAL = 10;
+
+  private static final long GAP_MS_MAX = 1_000;
+
   /** After a round that was not whole, the next one comes this soon. The pause then doubles. */
   private static final long RETRY_MS = 250;
 
@@ -74,6 +79,8 @@ final class RunningBackup implements AutoCloseable {
   private Runnable cancelNext = () -> {};
   private long beganNanos;
   private int failures;
+  private long gapMs;
+  private @Nullable PointName point;
 
   RunningBackup(SaveContext context, LocalMetadataLeader leader, Executor readers) {
     this.run = context.run();
@@ -109,7 +116,7 @@ final class RunningBackup implements AutoCloseable {
       thread.execute(
           () -> {
             woken.set(false);
-            schedule(failures == 0 ? GAP_MS_MIN : RETRY_MS);
+            schedule(Math.max(gapMs, failures == 0 ? GAP_MS_MIN : RETRY_MS));
           });
     }
   }
@@ -183,6 +190,12 @@ final class RunningBackup implements AutoCloseable {
     try {
       Rounds.Result result = rounds.run(served.stream().anyMatch(one -> one.topicIds.isEmpty()));
       failures = result.whole() ? 0 : failures;
+      boolean wrote = !Objects.equals(result.point(), point);
+      point = result.point();
+      gapMs =
+          wrote
+              ? Math.min(GAP_MS_MAX, node.image().backup().getIntervalMs() / GAPS_AN_INTERVAL)
+              : 0;
       note(result);
       served.forEach(one -> answer(one, result));
       uploading =
@@ -194,7 +207,8 @@ final class RunningBackup implements AutoCloseable {
       boolean awaited = waiters.stream().anyMatch(one -> !one.done.isDone());
       long retryMs =
           awaited || uploading ? RETRY_MS : RETRY_MS << Math.min(Math.max(failures - 1, 0), 20);
-      schedule(failures == 0 && !awaited ? intervalMs : Math.min(intervalMs, retryMs));
+      schedule(
+          failures == 0 && !awaited ? intervalMs : Math.min(intervalMs, Math.max(gapMs, retryMs)));
     }
   }
 

@@ -25,7 +25,8 @@ import java.util.function.Consumer;
 public final class ManifestIndex {
 
   /** Parts are read ahead up to this size. */
-  private static final int AHEAD_BYTES = 32 << 20;
+  private static final int AHEAD_BYTES =
+      (int) Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 16);
 
   /** The most parts that are read at the same time. */
   public static final int AHEAD_MAX = 32;

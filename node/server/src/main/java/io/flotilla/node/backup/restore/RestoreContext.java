@@ -22,8 +22,9 @@ public record RestoreContext(
     StoredTopicSettings defaults,
     Time time) {
 
-  /** This many partitions are imported side by side. */
-  public static final int WORKERS = 4;
+  /** This many partitions are imported side by side. Each takes up to 20 MiB of heap. */
+  public static final int WORKERS =
+      (int) Math.max(1, Math.min(4, Runtime.getRuntime().maxMemory() / (120 << 20)));
 
   /** The size at which an import ends, unless it has only one batch. */
   int commandBytes() {

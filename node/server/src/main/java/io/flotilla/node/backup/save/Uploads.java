@@ -11,6 +11,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 
 /** Uploads objects side by side, with a limit on the bytes that they hold. Thread-safe. */
 public final class Uploads {
@@ -20,12 +21,21 @@ public final class Uploads {
 
   private final Executor threads;
   private final SaveLimits limits;
+  private final Consumer<BackupFolder> check;
   private final int bytesMax;
   private final Semaphore room;
   private final LongAdder objects = new LongAdder();
   private final LongAdder bytes = new LongAdder();
 
   public Uploads(Executor threads, SaveLimits limits) {
+    this(threads, limits, folder -> {});
+  }
+
+  /**
+   * @param check throws if a folder must not be written now
+   */
+  public Uploads(Executor threads, SaveLimits limits, Consumer<BackupFolder> check) {
+    this.check = check;
     this.threads = threads;
     this.limits = limits;
     this.bytesMax = 5 * limits.segmentBytes();
@@ -51,6 +61,7 @@ public final class Uploads {
     return CompletableFuture.runAsync(
         () -> {
           try {
+            check.accept(folder);
             folder.put(name, message);
             objects.increment();
             bytes.add(message.size());

@@ -108,6 +108,7 @@ nav:
       - internals/node.md
       - internals/ratis.md
       - internals/kafka.md
+      - internals/backup.md
       - Decisions:
           - Overview: internals/decisions/README.md
           - internals/decisions/raft.md
@@ -116,6 +117,7 @@ nav:
           - internals/decisions/groups.md
           - internals/decisions/client.md
           - internals/decisions/broker.md
+          - internals/decisions/backup.md
           - internals/decisions/operations.md
           - internals/decisions/security.md
           - internals/decisions/console.md

@@ -67,6 +67,9 @@ public final class GroupCommitter {
   /** Dropping a partition takes about as long as applying a batch of this many bytes. */
   private static final int DROP_BYTES = 8 << 10;
 
+  /** Likewise for an eviction, which counts the rows since the last mark. */
+  private static final int EVICT_BYTES = 128 << 10;
+
   /** Likewise for a change of a consumer group. So an entry of 2 MiB has about 500 at most. */
   private static final int CONSUMER_GROUP_BYTES = 4 << 10;
 
@@ -79,6 +82,7 @@ public final class GroupCommitter {
       return (long) command.getSerializedSize()
           + COMMAND_OVERHEAD
           + command.getCompact().getBytesMax()
+          + (command.hasEvict() ? EVICT_BYTES : 0)
           + (command.hasConsumerGroup() ? CONSUMER_GROUP_BYTES : 0)
           + (command.hasDrop() || command.hasBeginBackup() ? DROP_BYTES : 0);
     }

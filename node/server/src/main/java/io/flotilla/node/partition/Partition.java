@@ -23,9 +23,10 @@ import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +53,7 @@ public final class Partition {
   private final RestoreGate gate;
   private final PartitionCleanup cleanup;
   private final LeaderCompression compression = new LeaderCompression();
-  final AtomicLong storedBytes = new AtomicLong(-1); // set by PartitionSet; -1 until then
+  final AtomicReference<@Nullable PartitionState> sized = new AtomicReference<>(); // for status()
 
   Partition(
       PartitionId id,
@@ -339,6 +340,8 @@ public final class Partition {
 
   public ReplicaStatus status() {
     RaftGroupStatus group = replica.status();
+    PartitionState sizes =
+        Objects.requireNonNullElse(sized.get(), PartitionState.getDefaultInstance());
     boolean damaged = quarantined() && group.role() != RaftGroupStatus.Role.LEADER;
     return new ReplicaStatus(
         id,
@@ -347,7 +350,7 @@ public final class Partition {
         logStartOffset(),
         highWatermark(),
         group.appliedIndex(),
-        Math.max(0, storedBytes.get()));
+        sizes.getStoredBytes());
   }
 
   public GroupCommitter committer() {

@@ -243,10 +243,10 @@ public final class PartitionSet implements LogListener, AutoCloseable {
   }
 
   @Override
-  public void resized(PartitionId id, long storedBytes) {
+  public void resized(PartitionId id, PartitionState state) {
     Partition partition = open.get(id);
     if (partition != null) {
-      partition.storedBytes.set(storedBytes);
+      partition.sized.set(state);
     }
   }
 
@@ -368,7 +368,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
       // Entries applied between reading the state and registering the partition were not announced.
       PartitionState state = partition.state();
       partition.advanced(state.getLogStartOffset(), state.getNextOffset());
-      partition.storedBytes.compareAndSet(-1, state.getStoredBytes());
+      partition.sized.compareAndSet(null, state);
       if (dropped.contains(id)) { // Its topic was deleted; the local metadata is behind.
         dropped(id);
       }

@@ -147,11 +147,12 @@ final class EventLog {
     return outcome;
   }
 
-  /** Applies a command that lists segments, or begins or ends the backup. */
+  /** Applies a command that lists or evicts segments, or begins or ends the backup. */
   AppendOutcome backup(PartitionCommand command, WriteBatch batch) {
     SegmentChanges changes = new SegmentChanges(place, state, batch);
     ErrorReason error = changes.apply(command);
     if (error == ErrorReason.ERROR_REASON_UNSPECIFIED) {
+      bytesToReclaim += changes.state().getEvictedBytes() - state.getEvictedBytes();
       put(changes.state().toBuilder(), batch);
     }
     return AppendOutcome.newBuilder().setError(error).build();
@@ -242,6 +243,9 @@ final class EventLog {
         || command.getTombstonesExpireUnixMs() < command.getTimeUnixMs()) {
       return AppendOutcome.newBuilder().setError(ErrorReason.ERROR_REASON_INVALID_ARGUMENT).build();
     }
+    if (state.getLocalStartOffset() > 0) {
+      return AppendOutcome.newBuilder().setError(ErrorReason.ERROR_REASON_POLICY_VIOLATION).build();
+    }
     Compaction step = new Compaction(place, state, command, batch);
     boolean more = step.run(Math.min(command.getUpToOffset(), state.getNextOffset()));
     long storedBytes = state.getStoredBytes() - step.bytesFreed();
@@ -287,10 +291,10 @@ final class EventLog {
     return state.hasCompaction() ? List.of() : taken;
   }
 
-  /** Requests that the store reclaim the space of trimmed or compacted rows. Call after commit. */
+  /** Requests that the store reclaim the space of deleted rows. Call after commit. */
   void reclaim(Store store) {
     if (bytesToReclaim > 0) {
-      long kept = LogPrefix.firstKept(store, place, state.getLogStartOffset());
+      long kept = LogPrefix.firstKept(store, place, EvictedPart.localStart(state));
       long to = Math.max(kept, reclaimTo);
       store.reclaim(
           Table.EVENTS, Keys.of(place.number()), Keys.of(place.number(), to), bytesToReclaim);
@@ -319,9 +323,9 @@ final class EventLog {
 
   private void trimTo(long offset, WriteBatch batch) {
     if (offset > state.getLogStartOffset()) {
-      long before = state.getStoredBytes();
+      long before = state.getStoredBytes() - state.getEvictedBytes();
       put(new LogPrefix(place, state, batch).remove(offset).toBuilder(), batch);
-      bytesToReclaim += before - state.getStoredBytes();
+      bytesToReclaim += before - (state.getStoredBytes() - state.getEvictedBytes());
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.flotilla.node.core.log;
 
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.state.v1.PartitionState;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -13,8 +14,8 @@ public interface LogListener {
   /** Compaction changed the partition's batches. {@link #appended} is no longer called for it. */
   default void compacted(PartitionId partition) {}
 
-  /** Receives the bytes of the stored batches, after an append, a trim or a compaction. */
-  default void resized(PartitionId partition, long storedBytes) {}
+  /** Receives the log's state, after an append, a trim, an eviction or a compaction. */
+  default void resized(PartitionId partition, PartitionState state) {}
 
   /** The partition's topic was deleted. This node's metadata may not show that yet. */
   default void dropped(PartitionId partition) {}
@@ -36,8 +37,8 @@ public interface LogListener {
       }
 
       @Override
-      public void resized(PartitionId partition, long storedBytes) {
-        listener.get().resized(partition, storedBytes);
+      public void resized(PartitionId partition, PartitionState state) {
+        listener.get().resized(partition, state);
       }
 
       @Override

@@ -6,10 +6,11 @@ import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.CompactionState;
 import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.Segment;
 
 /**
- * The batches at the start of a log that a trim removes, with their index rows in table MARKS.
- * Confined to the apply thread.
+ * The batches at the start of a log that a trim or an eviction removes. Only a trim removes their
+ * index rows. Confined to the apply thread.
  */
 record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
 
@@ -21,10 +22,51 @@ record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
     }
   }
 
+  /** Likewise. For an evicted offset it is the start of its segment, since no row tells more. */
+  static long firstKept(View view, KeyPrefix place, PartitionState state, long offset) {
+    Segment evicted =
+        EvictedPart.contains(state, offset) ? new SegmentRows(view, place).at(offset) : null;
+    return evicted == null ? firstKept(view, place, offset) : evicted.getFirstOffset();
+  }
+
+  /** Deletes the rows from the local start to a segment's end. Returns their size. */
+  long evict(long end) {
+    long from = firstKept(batch, place, EvictedPart.localStart(state));
+    long bytes = bytesBelow(from, end) - bytesBelowLocalRows();
+    batch.deleteRange(Table.EVENTS, Keys.of(place.number(), from), Keys.of(place.number(), end));
+    return bytes;
+  }
+
+  /** Deletes the index rows between two results of {@link #firstKept}. */
+  void removeIndex(long from, long to) {
+    if (from < to) {
+      long id = place.number();
+      batch.deleteRange(Table.MARKS, Keys.of(id, firstMark(from)), Keys.of(id, to));
+      TimeBlocks.trimmed(place, from, to, batch);
+    }
+  }
+
   /** Deletes the batches entirely below a new, higher log start. Returns the new state. */
   PartitionState remove(long upTo) {
+    PartitionState.Builder after = state.toBuilder().setLogStartOffset(upTo);
+    long start = state.getLogStartOffset();
+    if (EvictedPart.contains(state, start)) {
+      long local = state.getLocalStartOffset();
+      long to = upTo < local ? firstKept(batch, place, state, upTo) : local;
+      removeIndex(firstKept(batch, place, state, start), to);
+    }
+    if (!EvictedPart.contains(state, upTo)) {
+      removeLocal(upTo, after.clearLocalStartOffset());
+    }
+    SegmentChanges segments = new SegmentChanges(place, after.build(), batch);
+    segments.trimmed(start);
+    return segments.state();
+  }
+
+  /** The evicted bytes stay counted, until their segments are removed. */
+  private void removeLocal(long upTo, PartitionState.Builder after) {
     long id = place.number();
-    long from = firstKept(batch, place, state.getLogStartOffset());
+    long from = firstKept(batch, place, EvictedPart.localStart(state));
     long firstMark = firstMark(from);
     long to = upTo == state.getNextOffset() ? upTo : firstKept(batch, place, upTo);
     boolean all = to == state.getNextOffset();
@@ -39,14 +81,10 @@ record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
     batch.deleteRange(Table.EVENTS, Keys.of(id, from), Keys.of(id, to));
     batch.deleteRange(Table.MARKS, Keys.of(id, firstMark), Keys.of(id, to));
     TimeBlocks.trimmed(place, from, to, batch);
-    PartitionState.Builder after = state.toBuilder().setLogStartOffset(upTo).setStoredBytes(stored);
-    SegmentChanges segments =
-        new SegmentChanges(
-            place,
-            (state.hasCompaction() ? after.setCompaction(compaction) : after).build(),
-            batch);
-    segments.trimmed(state.getLogStartOffset());
-    return segments.state();
+    after.setStoredBytes(stored + state.getEvictedBytes());
+    if (state.hasCompaction()) {
+      after.setCompaction(compaction);
+    }
   }
 
   /**
@@ -66,10 +104,9 @@ record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
     }
     long id = place.number();
     long counted = oldest;
-    long bytes =
-        state.getAppendedBytes() - state.getStoredBytes() - state.getCompaction().getFreedBytes();
+    long bytes = bytesBelowLocalRows();
     try (View.Cursor marks = view(Table.MARKS, to + 1)) {
-      if (marks.next()) {
+      if (marks.next() && Keys.number(marks.key(), 1) >= state.getLocalStartOffset()) {
         counted = Keys.number(marks.key(), 1);
         bytes = LogMarks.parse(place, marks.value()).getAppendedBytes();
       }
@@ -80,6 +117,11 @@ record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
       }
     }
     return bytes;
+  }
+
+  private long bytesBelowLocalRows() {
+    long local = state.getStoredBytes() - state.getEvictedBytes();
+    return state.getAppendedBytes() - local - state.getCompaction().getFreedBytes();
   }
 
   private View.Cursor view(Table table, long before) {

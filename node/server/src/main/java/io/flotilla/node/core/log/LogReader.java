@@ -14,6 +14,7 @@ import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.HistoryList;
 import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.Segment;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.nio.ByteBuffer;
@@ -33,16 +34,23 @@ public final class LogReader {
   private final View view;
   private final KeyPrefix place;
   private final PartitionId partition;
+  private final EvictedPart evicted;
 
   /** A row of table HISTORIES. It changes only with the leader, so it is parsed once. */
   private record Parsed(@Nullable ByteBuffer row, HistoryList list) {}
 
   private volatile Parsed parsed = new Parsed(null, HistoryList.getDefaultInstance());
 
+  /** A reader that fails at evicted events. */
   public LogReader(View view, PartitionId partition) {
+    this(view, partition, EvictedBlocks.NONE);
+  }
+
+  public LogReader(View view, PartitionId partition, EvictedBlocks blocks) {
     this.view = view;
     this.place = KeyPrefix.of(view, partition);
     this.partition = partition;
+    this.evicted = new EvictedPart(view, place, blocks);
   }
 
   /** The partition's state; that of an empty log if nothing was appended yet. */
@@ -65,12 +73,36 @@ public final class LogReader {
    * @param end the high watermark; batches that start there or later are not read
    * @param maxBytes limit on the total stored bytes; the first batch is returned even if larger
    * @throws FlotillaException CORRUPT_DATA if a batch differs from what its producer sent;
-   *     OFFSET_OUT_OF_RANGE if it was trimmed meanwhile
+   *     OFFSET_OUT_OF_RANGE if it was trimmed meanwhile; for evicted events, what {@link
+   *     EvictedBlocks} throws
    */
   public List<StoredBatch> read(long from, long end, int maxBytes) {
-    if (from >= end) {
-      return List.of();
+    long next = from;
+    while (next < end) {
+      if (!EvictedPart.contains(state(), next)) {
+        try {
+          return readLocal(next, end, maxBytes);
+        } catch (FlotillaException e) {
+          if (!EvictedPart.contains(state(), next)) { // Else it was evicted during the read.
+            throw e;
+          }
+        }
+      }
+      Segment segment = segments().at(next);
+      if (segment == null) {
+        var unused = mayLackBelow(next);
+        throw FlotillaException.corrupt("no segment of " + partition + " holds offset " + next);
+      }
+      List<StoredBatch> batches = evicted.read(segment, next, end, maxBytes);
+      if (!batches.isEmpty()) {
+        return batches;
+      }
+      next = segment.getEndOffset(); // A restore has left a gap.
     }
+    return List.of();
+  }
+
+  private List<StoredBatch> readLocal(long from, long end, int maxBytes) {
     try {
       return new BatchRangeReader(view, place, from, maxBytes, this::mayLackBelow).read(end);
     } catch (CorruptStoreException e) {
@@ -89,6 +121,9 @@ public final class LogReader {
     if (offset < now.getLogStartOffset()) {
       throw histories().outOfRange(offset, now.getLogStartOffset(), now.getNextOffset());
     }
+    if (EvictedPart.contains(now, offset)) {
+      return 0; // Never a gap.
+    }
     return offset < now.getNextOffset() ? gapsBelow(now) : Long.MAX_VALUE;
   }
 
@@ -96,9 +131,15 @@ public final class LogReader {
     return Math.max(state.getCompaction().getIndexedOffset(), state.getGapsBelowOffset());
   }
 
-  /** The start of the batch that contains the log start. */
+  /** The start of the batch that contains the log start, or of its segment if that is evicted. */
   public long firstKept() {
-    return LogPrefix.firstKept(view, place, state().getLogStartOffset());
+    PartitionState state = state();
+    return LogPrefix.firstKept(view, place, state, state.getLogStartOffset());
+  }
+
+  /** The events that are only in the bucket. */
+  public EvictedPart evicted() {
+    return evicted;
   }
 
   /** The segments that the backup has of this log. */
@@ -107,7 +148,8 @@ public final class LogReader {
   }
 
   /**
-   * Computes a digest of a range of the log, and verifies every batch in it.
+   * Computes a digest of a range of the log, and verifies every batch in it. Fails with
+   * OFFSET_OUT_OF_RANGE below the local start.
    *
    * @param from the start of the range; the batch that contains this offset is included
    * @param to batches that start here or later are excluded; at most the high watermark
@@ -117,6 +159,10 @@ public final class LogReader {
   public LogDigest digest(long from, long to, long maxBytes, HeapCharge heap) {
     LogDigest digest =
         new LogDigester(view, place, gapsBelow(state()), heap).digest(from, to, maxBytes);
+    PartitionState now = state();
+    if (from < now.getLocalStartOffset()) {
+      throw FlotillaException.outOfRange(from, now.getLocalStartOffset(), now.getNextOffset());
+    }
     if (!digest.corrupt().isEmpty()) {
       var unused = mayLackBelow(from);
     }
@@ -130,13 +176,18 @@ public final class LogReader {
   public @Nullable TimeHit firstAtOrAfter(
       long timestampMs, long end, BatchLimits limits, HeapCharge heap) {
     long from = searchStart(timestampMs);
-    return new TimeSearch(view, place, limits, heap, from, end).firstAtOrAfter(timestampMs);
+    return new TimeSearch(this, view, place, limits, heap, from, end).firstAtOrAfter(timestampMs);
   }
 
   /** The offset after the batches that were appended before a time. A binary search. */
   public long endAt(long timeMs, long end) {
     long low = searchStart(timeMs);
     long high = end;
+    if (EvictedPart.contains(state(), low)) {
+      EvictedPart.Range range = evicted.around(timeMs, low, end);
+      low = range.from();
+      high = range.end();
+    }
     while (low < high) {
       long middle = (low + high) >>> 1;
       List<StoredBatch> next = nextReadable(middle, end); // Compaction may have left none.
@@ -176,7 +227,23 @@ public final class LogReader {
    * @param nowMs the current time, for time-based retention
    */
   public long trimPoint(RetentionLimits limits, long nowMs) {
-    return new TrimPoint(view, place, state(), limits).find(nowMs);
+    PartitionState state = state();
+    return new TrimPoint(view, place, state, limits).find(state.getLogStartOffset(), nowMs);
+  }
+
+  /** The first local segments that the limits for the disks let go. Reads no batch. */
+  public List<Segment> evictable(RetentionLimits local, long nowMs, int countMax) {
+    PartitionState state = state();
+    long from = EvictedPart.localStart(state);
+    if (local.keepsAll() || state.hasCompaction()) {
+      return List.of();
+    }
+    long point = new TrimPoint(view, place, state, local).find(from, nowMs);
+    // A quiet log has few marks. But a segment is younger than its events.
+    long oldMs = local.timeMs() < 0 ? Long.MIN_VALUE : nowMs - local.timeMs();
+    return segments().within(from, state.getNextOffset(), countMax).stream()
+        .takeWhile(one -> one.getEndOffset() <= point || one.getCreatedUnixMs() < oldMs)
+        .toList();
   }
 
   /** Which leader appended which offsets. */

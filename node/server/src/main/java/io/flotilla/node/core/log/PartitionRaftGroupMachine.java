@@ -133,7 +133,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
           case TRIM -> log.trim(command.getTrim(), batch);
           case COMPACT -> compact(partition, log, command.getCompact(), batch);
           case COMMITTED_OFFSET -> log.offsetCommand(timeMs, command.getCommittedOffset(), batch);
-          case BEGIN_BACKUP, ADD_SEGMENT, END_BACKUP -> log.backup(command, batch);
+          case BEGIN_BACKUP, ADD_SEGMENT, END_BACKUP, EVICT -> log.backup(command, batch);
           case IMPORT_BATCHES -> log.importBatches(command.getImportBatches(), batch);
           case IMPORT_OFFSETS -> log.importOffsets(timeMs, command.getImportOffsets(), batch);
           case CONSUMER_GROUP -> {
@@ -147,7 +147,8 @@ public final class PartitionRaftGroupMachine implements StateMachine {
                   "group " + group + " cannot apply " + at + ": its command is of a newer version");
         };
     if (log.state().getNextOffset() > before.getNextOffset()
-        || log.state().getLogStartOffset() > before.getLogStartOffset()) {
+        || log.state().getLogStartOffset() > before.getLogStartOffset()
+        || log.state().getLocalStartOffset() > before.getLocalStartOffset()) {
       changed.add(partition);
     }
     return response;
@@ -211,14 +212,14 @@ public final class PartitionRaftGroupMachine implements StateMachine {
     for (PartitionId partition : compacted) {
       listener.compacted(partition);
       EventLog log = requireNonNull(logs.get(partition));
-      listener.resized(partition, log.state().getStoredBytes());
+      listener.resized(partition, log.state());
       log.reclaim(store);
     }
     compacted.clear();
     for (PartitionId partition : changed) {
       EventLog log = requireNonNull(logs.get(partition));
       listener.appended(partition, log.takeAppended());
-      listener.resized(partition, log.state().getStoredBytes());
+      listener.resized(partition, log.state());
       listener.advanced(partition, log.state().getLogStartOffset(), log.state().getNextOffset());
       log.reclaim(store);
     }

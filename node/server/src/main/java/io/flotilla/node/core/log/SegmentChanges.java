@@ -9,6 +9,7 @@ import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.BackupProgress;
 import io.flotilla.proto.state.v1.BeginBackup;
+import io.flotilla.proto.state.v1.Evict;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.Segment;
@@ -30,6 +31,7 @@ final class SegmentChanges {
   private final WriteBatch batch;
   private final SegmentRows rows;
   private final BackupProgress.Builder progress;
+  private final PartitionState.Builder after;
 
   SegmentChanges(KeyPrefix place, PartitionState log, WriteBatch batch) {
     this.place = place;
@@ -37,17 +39,21 @@ final class SegmentChanges {
     this.batch = batch;
     this.rows = new SegmentRows(batch, place);
     this.progress = log.getBackup().toBuilder();
+    this.after = log.toBuilder();
   }
 
   /** The log's state after the change. */
   PartitionState state() {
-    return progress.getRun() == 0 ? log : log.toBuilder().setBackup(progress).build();
+    return progress.getRun() == 0 ? log : after.setBackup(progress).build();
   }
 
   /** Returns the reason for a rejection, or UNSPECIFIED. */
   ErrorReason apply(PartitionCommand command) {
     if (command.hasAddSegment()) {
       return add(command.getAddSegment());
+    }
+    if (command.hasEvict()) {
+      return evict(command.getEvict());
     }
     if (command.hasBeginBackup()) {
       return begin(command.getBeginBackup());
@@ -73,10 +79,46 @@ final class SegmentChanges {
     return ERROR_REASON_UNSPECIFIED;
   }
 
-  /** Between two runs, tombstones expire without a segment, and the folder may change. */
+  /**
+   * Between two runs, tombstones expire without a segment, and the folder may change. Evicted
+   * segments stay, because nothing else has their events.
+   */
   private void forget(long run) {
-    batch.deleteRange(Table.HISTORIES, SegmentRows.key(place, 0), place.to());
-    progress.clear().setRun(run);
+    long local = log.getLocalStartOffset();
+    if (local > 0) {
+      rows.visit(
+          local,
+          one -> {
+            progress.setSegmentBytes(progress.getSegmentBytes() - one.getBytes());
+            return true;
+          });
+    } else {
+      progress.clearSegmentBytes();
+    }
+    batch.deleteRange(Table.HISTORIES, SegmentRows.key(place, local), place.to());
+    progress.clearCycle().setRun(run).setSavedOffset(local);
+  }
+
+  private ErrorReason evict(Evict command) {
+    if (!progress.hasCycle() || !progress.getCycle().equals(command.getCycle())) {
+      return ERROR_REASON_NO_BACKUP;
+    }
+    if (log.hasCompaction()) {
+      return ErrorReason.ERROR_REASON_POLICY_VIOLATION;
+    }
+    Segment segment = rows.at(EvictedPart.localStart(log));
+    if (segment == null || segment.getRandom() != command.getSegment()) {
+      return ERROR_REASON_OFFSET_NOT_AVAILABLE;
+    }
+    long bytes = new LogPrefix(place, log, batch).evict(segment.getEndOffset());
+    batch.put(
+        Table.HISTORIES,
+        SegmentRows.key(place, segment.getFirstOffset()),
+        segment.toBuilder().setEvictedBytes(bytes).build().toByteArray());
+    after
+        .setLocalStartOffset(segment.getEndOffset())
+        .setEvictedBytes(log.getEvictedBytes() + bytes);
+    return ERROR_REASON_UNSPECIFIED;
   }
 
   private ErrorReason add(Segment segment) {
@@ -96,6 +138,15 @@ final class SegmentChanges {
     if (first > Math.max(progress.getSavedOffset(), start)
         || replaced.size() == REPLACED_MAX
         || !replaced.stream().allMatch(old -> mayReplace(old, segment))) {
+      return ERROR_REASON_INVALID_ARGUMENT;
+    }
+    if (first < log.getLocalStartOffset()) {
+      Segment old = replaced.get(0);
+      if (old.getEndOffset() != end || old.getEvictedBytes() != segment.getEvictedBytes()) {
+        return ERROR_REASON_INVALID_ARGUMENT;
+      }
+      new LogPrefix(place, log, batch).removeIndex(old.getFirstOffset(), first);
+    } else if (segment.getEvictedBytes() != 0) {
       return ERROR_REASON_INVALID_ARGUMENT;
     }
     replaced.forEach(this::remove);
@@ -134,6 +185,8 @@ final class SegmentChanges {
           boolean gone = old.getEndOffset() <= log.getLogStartOffset();
           if (gone) {
             remove(old);
+            after.setStoredBytes(after.getStoredBytes() - old.getEvictedBytes());
+            after.setEvictedBytes(after.getEvictedBytes() - old.getEvictedBytes());
           }
           return gone;
         });

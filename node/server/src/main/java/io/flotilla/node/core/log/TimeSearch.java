@@ -12,6 +12,7 @@ import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
+import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
@@ -28,7 +29,9 @@ import org.jspecify.annotations.Nullable;
  * If a block's maximum is too high, the search finds nothing there and continues to the right.
  */
 final class TimeSearch {
+  private static final int EVICTED_BYTES = 1 << 20;
 
+  private final LogReader log;
   private final View view;
   private final KeyPrefix place;
   private final BatchLimits limits;
@@ -39,7 +42,14 @@ final class TimeSearch {
   private long wanted;
 
   TimeSearch(
-      View view, KeyPrefix place, BatchLimits limits, HeapCharge heap, long logStart, long end) {
+      LogReader log,
+      View view,
+      KeyPrefix place,
+      BatchLimits limits,
+      HeapCharge heap,
+      long logStart,
+      long end) {
+    this.log = log;
     this.view = view;
     this.place = place;
     this.limits = limits;
@@ -53,7 +63,7 @@ final class TimeSearch {
       return null;
     }
     wanted = Math.max(timestampMs, 0);
-    firstKept = LogPrefix.firstKept(view, place, logStart);
+    firstKept = LogPrefix.firstKept(view, place, log.state(), logStart);
     int top = 1;
     while (block(top, end - 1) > 0) {
       top++;
@@ -94,15 +104,35 @@ final class TimeSearch {
     long id = place.number();
     long from = Math.max(block << FAN_OUT_BITS, firstKept);
     long to = Math.min((block + 1) << FAN_OUT_BITS, end);
-    try (View.Cursor rows = view.scan(Table.EVENTS, Keys.of(id, from), Keys.of(id, to))) {
-      while (rows.next()) {
-        TimeHit hit = inBatch(rows.value());
+    while (from < to) {
+      long first;
+      try (View.Cursor rows = view.scan(Table.EVENTS, Keys.of(id, from), Keys.of(id, to))) {
+        boolean more = rows.next();
+        PartitionState state = log.state(); // After the scan began: it has all that is local now.
+        first = Math.max(from, Math.max(logStart, state.getLogStartOffset()));
+        if (!EvictedPart.contains(state, first)) {
+          return more ? inRows(rows) : null;
+        }
+      }
+      List<StoredBatch> batches = log.read(first, Math.max(to, first + 1), EVICTED_BYTES);
+      from = to;
+      for (StoredBatch stored : batches) {
+        TimeHit hit = inBatch(stored);
         if (hit != null) {
           return hit;
         }
+        from = BatchOffsets.next(stored);
       }
     }
     return null;
+  }
+
+  private @Nullable TimeHit inRows(View.Cursor rows) {
+    TimeHit hit;
+    do {
+      hit = inBatch(rows.value());
+    } while (hit == null && rows.next());
+    return hit;
   }
 
   private @Nullable TimeHit inBatch(byte[] row) {
@@ -112,6 +142,10 @@ final class TimeSearch {
     } catch (FlotillaException passedOver) {
       return null; // Its events cannot be delivered either, but later ones can.
     }
+    return inBatch(stored);
+  }
+
+  private @Nullable TimeHit inBatch(StoredBatch stored) {
     EventBatch batch = stored.getBatch();
     return Math.min(batch.getMaxTimestampUnixMs(), stored.getAppendTimeUnixMs()) < wanted
         ? null

@@ -18,16 +18,16 @@ import io.flotilla.proto.state.v1.PartitionState;
  */
 record TrimPoint(View view, KeyPrefix place, PartitionState state, RetentionLimits limits) {
 
-  long find(long nowMs) {
+  long find(long start, long nowMs) {
     long id = place.number();
     long next = state.getNextOffset();
-    long point = state.getLogStartOffset();
+    long point = start;
     if (limits.keepsAll() || point >= next) {
       return point;
     }
     CompactionState compaction = state.getCompaction();
     long freed = compaction.getFreedBytes() - compaction.getFreedBeforeMarksBytes();
-    long from = LogPrefix.firstKept(view, place, point);
+    long from = LogPrefix.firstKept(view, place, state, point);
     try (View.Cursor rows = view.scan(Table.MARKS, Keys.of(id, from), Keys.of(id, next))) {
       while (rows.next()) {
         long offset = Keys.number(rows.key(), 1);

@@ -151,7 +151,8 @@ public final class MetadataReader {
             .map(
                 one -> new TopicInfo.Growth(one.getPartitionsBefore(), one.getNextProducerSerial()))
             .toList(),
-        row.getRestoring());
+        row.getRestoring(),
+        row.getPast());
   }
 
   static RaftGroupInfo group(RaftGroupState row, List<PartitionId> partitions) {

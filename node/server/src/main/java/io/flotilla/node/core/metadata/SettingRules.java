@@ -4,6 +4,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.AlterTopic;
 import io.flotilla.proto.state.v1.Cleanup;
+import io.flotilla.proto.state.v1.PastSettings;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
@@ -69,8 +70,52 @@ public final class SettingRules {
           RETENTION_BYTES_MAX);
     }
     within("message_bytes_max", settings.getMessageBytesMax(), Integer.MAX_VALUE);
+    check("local_ms", settings.getLocalMs(), 0, RETENTION_MS_MAX);
+    check("local_bytes", settings.getLocalBytes(), 0, RETENTION_BYTES_MAX);
+    checkTiering(settings);
     checkCompaction(settings);
     checkKafka(settings.getKafkaSettingsMap());
+  }
+
+  private static void checkTiering(StoredTopicSettings settings) {
+    if (TopicInfo.evicts(settings) && !TopicInfo.isBackedUp(settings)) {
+      throw refused(
+          "local.time and local.bytes move events to the backup, so they cannot be used with"
+              + " backup=false");
+    }
+    if (TopicInfo.evicts(settings) && TopicInfo.compacts(settings)) {
+      throw refused(
+          "local.time and local.bytes cannot be used with compaction, which needs all events"
+              + " on the nodes");
+    }
+  }
+
+  /** What a topic must remember after a change of its settings. */
+  static PastSettings past(TopicInfo topic, StoredTopicSettings after) {
+    return PastSettings.newBuilder()
+        .setTiered(topic.mayHaveEvicted() && !TopicInfo.evicts(after))
+        .setCompacted(
+            (topic.compacts() || topic.past().getCompacted()) && !TopicInfo.compacts(after))
+        .build();
+  }
+
+  private static void checkPast(TopicInfo topic, StoredTopicSettings after) {
+    checkTiering(after);
+    PastSettings past = past(topic, after);
+    if (past.getTiered() && TopicInfo.compacts(after)) {
+      throw refused(
+          "the topic cannot be compacted: it has had local.time or local.bytes, so events may"
+              + " be only in the bucket. Create a new compacted topic, and copy the events");
+    }
+    if (past.getCompacted() && TopicInfo.evicts(after)) {
+      throw refused(
+          "the topic cannot have local.time or local.bytes, because it has been compacted."
+              + " Create a new topic, and copy the events");
+    }
+  }
+
+  private static FlotillaException refused(String why) {
+    return new FlotillaException(ErrorReason.ERROR_REASON_POLICY_VIOLATION, why);
   }
 
   private static void checkKafka(Map<String, String> settings) {
@@ -164,6 +209,9 @@ public final class SettingRules {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_POLICY_VIOLATION,
           "the setting backup can only be chosen when a topic is created");
+    }
+    if (change.getRestore() == 0) {
+      checkPast(topic, altered(topic.settings(), change));
     }
     int now = topic.partitionCount();
     int wanted = change.getPartitions() == 0 ? now : change.getPartitions();

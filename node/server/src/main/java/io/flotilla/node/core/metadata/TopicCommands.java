@@ -14,6 +14,7 @@ import io.flotilla.proto.state.v1.DeleteTopics;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.PartitionGrowth;
 import io.flotilla.proto.state.v1.PartitionPlacement;
+import io.flotilla.proto.state.v1.PastSettings;
 import io.flotilla.proto.state.v1.PreferLeader;
 import io.flotilla.proto.state.v1.RaftGroupChoice;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
@@ -167,6 +168,12 @@ record TopicCommands(MetadataState state) {
     if (added > 0 || factor != topic.replicationFactor() || !after.equals(topic.settings())) {
       TopicState.Builder row =
           row(topic, batch).toBuilder().setSettings(after).setReplicationFactor(factor);
+      PastSettings past = SettingRules.past(topic, after);
+      row.clearPast();
+      if ((past.getTiered() || past.getCompacted())
+          && state.featureLevel() >= MetadataLimits.BACKUP_LEVEL) {
+        row.setPast(past);
+      }
       if (added > 0) {
         grow(topic, command, row, batch);
       }

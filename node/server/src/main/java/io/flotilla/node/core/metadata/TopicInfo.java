@@ -3,6 +3,7 @@ package io.flotilla.node.core.metadata;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.Cleanup;
+import io.flotilla.proto.state.v1.PastSettings;
 import io.flotilla.proto.state.v1.Restoring;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -18,6 +19,7 @@ import java.util.Map;
  * @param settings the settings that are set explicitly for this topic
  * @param growths the increases of the partition count, in order
  * @param restoring the restore that fills it; the default instance if it is open
+ * @param past earlier settings whose effects last
  */
 public record TopicInfo(
     int topicId,
@@ -27,7 +29,8 @@ public record TopicInfo(
     List<Long> groups,
     StoredTopicSettings settings,
     List<Growth> growths,
-    Restoring restoring) {
+    Restoring restoring,
+    PastSettings past) {
 
   /**
    * One increase of the partition count.
@@ -59,7 +62,8 @@ public record TopicInfo(
         groups,
         settings,
         growths,
-        Restoring.getDefaultInstance());
+        Restoring.getDefaultInstance(),
+        PastSettings.getDefaultInstance());
   }
 
   /** Whether a restore fills it, so that clients cannot write to it. */
@@ -88,6 +92,22 @@ public record TopicInfo(
 
   static boolean isBackedUp(StoredTopicSettings settings) {
     return !settings.hasBackup() || settings.getBackup();
+  }
+
+  /** Whether old events leave the nodes' disks once the backup has them. */
+  public boolean evicts() {
+    return evicts(settings);
+  }
+
+  /** Whether these settings limit what stays on the nodes' disks. */
+  public static boolean evicts(StoredTopicSettings settings) {
+    return (settings.hasLocalMs() && settings.getLocalMs() >= 0)
+        || (settings.hasLocalBytes() && settings.getLocalBytes() >= 0);
+  }
+
+  /** Whether some of its events may be only in the bucket. */
+  public boolean mayHaveEvicted() {
+    return evicts() || past.getTiered();
   }
 
   /** The effective settings: the topic's own over the defaults. */

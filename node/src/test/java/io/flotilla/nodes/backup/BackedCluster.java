@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.collect.Iterators;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.node.config.ClusterNode;
+import io.flotilla.node.config.ConfigLoader;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.config.TopicConfig;
@@ -60,8 +62,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -87,6 +91,17 @@ final class BackedCluster implements AutoCloseable {
             TracingConfig.defaults(),
             new TopicConfig(
                 usual.retentionTime(), usual.retentionBytes(), Duration.ofMillis(100), false, 1));
+  }
+
+  /** One node. The settings are variables such as {@code FLOTILLA_BACKUP_URL}. */
+  BackedCluster(Path dir, Map<String, String> settings) throws Exception {
+    List<ClusterNode> self = LocalCluster.addresses(1);
+    Map<String, String> all = new HashMap<>(settings);
+    all.put("FLOTILLA_NODE_ID", "1");
+    all.put("FLOTILLA_NODE_DIR", dir.toString());
+    all.put("FLOTILLA_CLUSTER_NODES", self.get(0).toString());
+    all.put("FLOTILLA_DISK_RESERVE_BYTES", "1MiB");
+    nodes = LocalCluster.of(self, any -> ConfigLoader.read(null, all).config());
   }
 
   /** The first node that runs. */

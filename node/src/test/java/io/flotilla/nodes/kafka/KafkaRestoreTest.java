@@ -1,0 +1,269 @@
+package io.flotilla.nodes.kafka;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.client.BackupSource;
+import io.flotilla.client.ClusterRestore;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.Quota;
+import io.flotilla.client.Restore;
+import io.flotilla.node.bucket.FaultyBucket;
+import io.flotilla.node.bucket.FaultyBucket.Kind;
+import io.flotilla.nodes.kafka.SecuredKafka.User;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.awaitility.core.ConditionFactory;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A secured cluster is restored on one with another CA, and Kafka's clients go on there. */
+@Timeout(90)
+class KafkaRestoreTest {
+  private static final Duration SOON = Duration.ofSeconds(40);
+  private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+  private static final List<String> PROTOCOLS = List.of("classic", "consumer");
+
+  @TempDir static Path dir;
+  private static Path url;
+  private static SecuredKafka source;
+  private static FlotillaClient atSource;
+  private static User billing;
+  private static User leaver;
+  private static Instant beforeLeaving;
+
+  @TempDir Path targetDir;
+  private SecuredKafka target;
+  private FlotillaClient atTarget;
+
+  @BeforeAll
+  static void backUp() throws Exception {
+    url = dir.resolve("bucket");
+    source = new SecuredKafka(1, dir);
+    atSource = source.nodes.admin();
+    atSource.admin().createTopic(NewTopic.of("orders", 1));
+    atSource.admin().createTopic(NewTopic.of("payroll", 1));
+    billing =
+        source.user("billing", "--publish", "orders", "--subscribe", "orders", "--group", "*");
+    leaver = source.user("leaver", "--subscribe", "payroll");
+    atSource.access().changeQuota("billing", Quota.NONE.withPublishRate(5 << 20));
+    try (var producer = source.producer(billing)) {
+      for (String value : List.of("a", "b", "c")) {
+        producer.send(new ProducerRecord<>("orders", value)).get();
+      }
+    }
+    for (String group : PROTOCOLS) {
+      try (var consumer = source.consumer(billing, "group.id", group)) {
+        consumer.commitSync(Map.of(ORDERS, new OffsetAndMetadata(2, "note of " + group)));
+      }
+    }
+    atSource.admin().backups().start(url.toString(), null, Duration.ofMillis(200));
+    beforeLeaving = backUpNow();
+    atSource.access().deleteToken("leaver", tokenId("leaver"));
+    backUpNow();
+  }
+
+  @AfterAll
+  static void stopSource() {
+    atSource.close();
+    source.close();
+  }
+
+  @BeforeEach
+  void startTarget() throws Exception {
+    target = new SecuredKafka(1, targetDir);
+    atTarget = target.nodes.admin();
+  }
+
+  @AfterEach
+  void stopTarget() {
+    atTarget.close();
+    target.close();
+  }
+
+  private static Instant backUpNow() {
+    return atSource.admin().backups().backUpNow(SOON).ended();
+  }
+
+  private static String tokenId(String user) {
+    return atSource.access().listUsers().stream()
+        .filter(one -> one.name().equals(user))
+        .findAny()
+        .orElseThrow()
+        .tokens()
+        .get(0)
+        .id();
+  }
+
+  private static ConditionFactory soon() {
+    return await().atMost(SOON).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(30));
+  }
+
+  private static ClusterRestore at(@Nullable Instant time) {
+    return ClusterRestore.of(BackupSource.of(url.toString()).withAt(time));
+  }
+
+  private void restore(ClusterRestore wanted, Restore.State state) {
+    atTarget.admin().backups().restoreCluster(wanted, SOON);
+    soon().until(() -> atTarget.admin().backups().listRestores().get(0).state() == state);
+  }
+
+  private Set<String> topics(User user, String mechanism) throws Exception {
+    try (Admin admin = target.admin(user, "sasl.mechanism", mechanism)) {
+      return admin.listTopics().names().get();
+    }
+  }
+
+  private void assertRefused(User user) {
+    for (String mechanism : List.of("PLAIN", "SCRAM-SHA-256")) {
+      assertThatThrownBy(() -> topics(user, mechanism))
+          .hasCauseInstanceOf(SaslAuthenticationException.class);
+    }
+  }
+
+  @Test
+  void usersRulesAndQuotasAreBackAndARevokedTokenIsNot() throws Exception {
+    restore(at(beforeLeaving), Restore.State.DONE);
+
+    assertThat(atTarget.access().listUsers()).isEqualTo(atSource.access().listUsers());
+    for (String mechanism : List.of("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512")) {
+      assertThat(topics(billing, mechanism)).containsExactly("orders");
+    }
+    assertRefused(leaver);
+    assertRefused(source.root());
+  }
+
+  @Test
+  void usersOfAnEarlierTimeAreRestoredOnRequestAndTheBucketHasNoSecret() throws Exception {
+    String join = atSource.access().createJoinToken().secret();
+    backUpNow();
+
+    restore(at(null).withUsersAt(beforeLeaving), Restore.State.DONE);
+
+    assertThat(topics(leaver, "SCRAM-SHA-512")).containsExactly("payroll");
+    assertThat(atTarget.access().listJoinTokens().tokens()).isEmpty();
+    List<String> key = Files.readAllLines(source.nodes.file);
+    List<String> secrets =
+        Stream.of(
+                billing.token(),
+                leaver.token(),
+                join,
+                source.nodes.cluster.metricsToken(),
+                key.get(key.size() - 3))
+            .map(secret -> secret.substring(secret.length() - 32))
+            .toList();
+    StringBuilder bytes = new StringBuilder();
+    try (Stream<Path> all = Files.walk(url)) {
+      for (Path file : all.filter(one -> one.toString().matches(".*/[0-9ms][^/]*")).toList()) {
+        bytes.append(Files.isRegularFile(file) ? Files.readString(file, ISO_8859_1) : "");
+      }
+    }
+    assertThat(bytes).contains("billing", "leaver").doesNotContain(secrets.toArray(String[]::new));
+  }
+
+  @Test
+  void aStandbyFollowsARevocation() throws Exception {
+    User guest = source.user("guest", "--subscribe", "orders");
+    backUpNow();
+    restore(at(null).withFollow(true), Restore.State.FOLLOWING);
+    assertThat(topics(guest, "PLAIN")).containsExactly("orders");
+
+    atSource.access().deleteToken("guest", tokenId("guest"));
+
+    soon().until(() -> atTarget.access().listUsers().equals(atSource.access().listUsers()));
+    assertRefused(guest);
+  }
+
+  /** On "no committed offset" these consumers would skip to the end. */
+  @Test
+  void clientsThatRunDuringTheRestoreWaitAndSkipNothing() throws Exception {
+    try (FaultyBucket bucket = FaultyBucket.at(url);
+        var classic = member("classic");
+        var consumer = member("consumer");
+        var producer = target.producer(target.root())) {
+      List<KafkaConsumer<String, String>> members = List.of(classic, consumer);
+      members.forEach(member -> assertThat(member.poll(Duration.ZERO)).isEmpty());
+      bucket.hang((kind, name) -> kind == Kind.GET && name.contains("/s-"));
+      atTarget.admin().backups().restoreCluster(at(null), SOON);
+      soon().until(() -> bucket.waiting() > 0);
+      var sent = producer.send(new ProducerRecord<>("orders", "d"));
+      for (var member : members) {
+        soon()
+            .pollInSameThread()
+            .until(
+                () -> {
+                  assertThat(member.poll(Duration.ofMillis(20))).isEmpty();
+                  return member.assignment().contains(ORDERS);
+                });
+        assertThatThrownBy(() -> member.position(ORDERS, Duration.ofMillis(300)))
+            .isInstanceOf(TimeoutException.class);
+      }
+      assertThat(sent).isNotDone();
+
+      bucket.heal();
+
+      assertThat(sent.get().offset()).isEqualTo(3);
+      for (var member : members) {
+        List<String> read = new ArrayList<>();
+        soon()
+            .pollInSameThread()
+            .until(
+                () -> {
+                  member.poll(Duration.ofMillis(20)).forEach(one -> read.add(one.value()));
+                  return read.contains("d");
+                });
+        assertThat(read).containsExactly("c", "d");
+        assertThat(member.committed(Set.of(ORDERS)))
+            .containsEntry(
+                ORDERS, new OffsetAndMetadata(2, "note of " + member.groupMetadata().groupId()));
+        member.commitSync();
+        assertThat(member.committed(Set.of(ORDERS)).values())
+            .extracting(OffsetAndMetadata::offset)
+            .containsExactly(4L);
+      }
+    }
+  }
+
+  private KafkaConsumer<String, String> member(String protocol) {
+    Object[] settings = {
+      "group.id",
+      protocol,
+      "group.protocol",
+      protocol,
+      "auto.offset.reset",
+      "latest",
+      "enable.auto.commit",
+      false,
+      "metadata.max.age.ms",
+      200,
+      "fetch.max.wait.ms",
+      50
+    };
+    var consumer = target.consumer(target.root(), settings);
+    consumer.subscribe(List.of("orders"));
+    return consumer;
+  }
+}

@@ -47,6 +47,9 @@ public final class GroupBackup {
   /** For each partition, the offset below which all events were uploaded or counted as missed. */
   private final Map<PartitionId, Long> accounted = new HashMap<>();
 
+  /** They outlast a cycle, which may have only one round. */
+  private final Map<PartitionId, Long> publishedEnds = new HashMap<>();
+
   private @Nullable ManifestWriter manifests; // Null = the next round begins a cycle.
   private long round;
   private int rounds;
@@ -91,6 +94,9 @@ public final class GroupBackup {
   private ManifestWriter continueCycle(
       RoundStep step, Manifest published, List<PartitionId> ids, MetadataImage image) {
     ManifestWriter writer = manifests;
+    if (writer != null && published.equals(writer.finished())) {
+      partitions.forEach((id, one) -> publishedEnds.merge(id, one.listedEnd(), Math::max));
+    }
     long number = Math.max(step.getPointNumber(), published.getCycle().getNumber());
     boolean over =
         writer == null
@@ -117,8 +123,6 @@ public final class GroupBackup {
       writer = new ManifestWriter(context, raftGroup, cycle);
       manifests = writer;
       partitions.clear();
-    } else if (published.equals(writer.finished())) {
-      partitions.values().forEach(one -> one.publishedEnd = one.listedEnd());
     }
     return writer;
   }
@@ -127,8 +131,12 @@ public final class GroupBackup {
     Set<PartitionId> present = Set.copyOf(ids);
     partitions.keySet().retainAll(present);
     accounted.keySet().retainAll(present);
+    publishedEnds.keySet().retainAll(present);
     for (PartitionId id : ids) {
-      partitions.computeIfAbsent(id, any -> new PartitionBackup(id, log, writer, context.limits()));
+      PartitionBackup one =
+          partitions.computeIfAbsent(
+              id, any -> new PartitionBackup(id, log, writer, context.limits()));
+      one.publishedEnd = publishedEnds.getOrDefault(id, 0L);
     }
     return new ArrayList<>(partitions.values());
   }

@@ -44,9 +44,13 @@ public record PointName(long number, long writer, long endedUnixMs, boolean whol
 
   /** Whether a history of the cluster has begun this point. If not, a copy of the cluster has. */
   public boolean belongsTo(PointWriters history) {
-    return number < history.getCheckedFrom()
-        || history.getWritersList().stream()
-            .anyMatch(one -> one.getId() == writer && number <= one.getLastNumber());
+    return number < history.getCheckedFrom() || isBegunBy(history);
+  }
+
+  /** Like {@link #belongsTo}, but false for a foreign point that was accepted. */
+  public boolean isBegunBy(PointWriters history) {
+    return history.getWritersList().stream()
+        .anyMatch(one -> one.getId() == writer && number <= one.getLastNumber());
   }
 
   /** Its end, for messages. With milliseconds, so that it selects this point. */

@@ -246,7 +246,11 @@ final class Standby {
   private void moveTo(RestoreJob job, PointName name, boolean unread, SavedCluster next) {
     PointName parent = PointName.parse(next.point().getParent());
     boolean newRun = next.point().getRun() != job.getPointRun();
-    boolean missed = unread || parent == null || parent.number() > name.number();
+    boolean missed =
+        unread
+            || parent == null
+            || parent.number() > name.number()
+            || !name.isBegunBy(next.point().getWriters());
     AlterRestore.Builder change = restorer.change().setJob(RestorePlan.at(next));
     if (newRun || missed) {
       Map<Long, CatalogTopic> source = new HashMap<>();

@@ -55,7 +55,11 @@ public record Collector(SaveContext context, MetadataLeader leader, Executor rea
     }
     PointName oldest = parentIfPresent(first);
     Point point = folder.point(oldest);
-    requireFree(leader.image().backup(), nowMs);
+    BackupState now = leader.image().backup();
+    requireFree(now, nowMs);
+    if (oldest.number() < now.getAcceptedBelow()) { // Two copies' cycles do not rise together.
+      throw stopped("the points of another copy are kept until later ones have left the window");
+    }
     deleteWhile(
         folder,
         ObjectNames.POINTS,
@@ -63,7 +67,7 @@ public record Collector(SaveContext context, MetadataLeader leader, Executor rea
         name -> PointName.parse(name.substring(ObjectNames.POINTS.length())) != null);
     oldestKept.accept(oldest);
     deleteBelow(folder, ObjectNames.CATALOGS, point.getCatalog().getNumber(), name -> true);
-    collectGroups(point);
+    collectGroups(point, oldest.number());
     leader.commit(change().setCollectedWithKeepMs(backup.getKeepMs()).build());
   }
 
@@ -101,7 +105,7 @@ public record Collector(SaveContext context, MetadataLeader leader, Executor rea
    */
   private @Nullable PointName firstInWindow(long keepMs, long nowMs) {
     AtomicLong newestMs = new AtomicLong();
-    PointList all = PointList.of(context.folder());
+    PointList all = PointList.of(context.folder(), 0, one -> one.endedUnixMs() < nowMs - keepMs);
     PointName foreign = all.foreignTo(leader.writers()); // Read after the listing.
     if (foreign != null) {
       leader.commit(change().setForeignPoint(foreign.toString()).build());
@@ -112,6 +116,8 @@ public record Collector(SaveContext context, MetadataLeader leader, Executor rea
       return null;
     }
     context.folder().points(newest.number(), (point, modified) -> newestMs.addAndGet(modified) < 0);
+    // A point before an old one is old, even if a clock that was ahead has named it.
+    long lastOld = all.candidates().isEmpty() ? -1 : all.candidates().get(0).number();
     AtomicReference<PointName> first = new AtomicReference<>(newest);
     context
         .folder()
@@ -120,7 +126,7 @@ public record Collector(SaveContext context, MetadataLeader leader, Executor rea
             (point, modified) -> {
               first.set(point);
               return point.number() < newest.number()
-                  && point.endedUnixMs() < nowMs - keepMs
+                  && point.number() <= lastOld
                   && modified < newestMs.get() - keepMs;
             });
     return first.get();
@@ -144,7 +150,7 @@ public record Collector(SaveContext context, MetadataLeader leader, Executor rea
     return found.get();
   }
 
-  private void collectGroups(Point oldest) {
+  private void collectGroups(Point oldest, long oldestNumber) {
     BackupFolder folder = context.folder();
     Map<Long, PointGroup> kept = new HashMap<>();
     oldest.getGroupsList().forEach(one -> kept.put(one.getRaftGroup(), one));
@@ -163,6 +169,9 @@ public record Collector(SaveContext context, MetadataLeader leader, Executor rea
           new GroupCollector(folder, readers).delete(saved, Set.of());
         } else if (number < oldest.getNextRaftGroup()) {
           deleteBelow(folder, ObjectNames.group(number), Long.MAX_VALUE, name -> true);
+        } else if (number >= image.nextGroup() && image.backup().getAcceptedBelow() > 0) {
+          // Only another copy had this Raft group.
+          deleteBelow(folder, ObjectNames.group(number), oldestNumber, name -> true);
         }
       } catch (FlotillaException why) {
         fault =

@@ -115,7 +115,7 @@ final class Rewrites {
       PartitionBackup partition,
       boolean scan,
       long keepMs) {
-    long nowMs = context.time().unixMs();
+
     boolean wasteful = state.getBackup().getSegmentBytes() > 2 * state.getStoredBytes();
     List<Segment> stale = new ArrayList<>(); // The oldest and the last one.
     if (state.hasCompaction() && (wasteful || scan)) {
@@ -126,8 +126,7 @@ final class Rewrites {
               one -> {
                 boolean published = one.getEndOffset() <= partition.publishedEnd;
                 if (published && isStale(one, state)) {
-                  boolean older =
-                      stale.isEmpty() || one.getCreatedUnixMs() < stale.get(0).getCreatedUnixMs();
+                  boolean older = stale.isEmpty() || ageMs(one) > ageMs(stale.get(0));
                   Segment oldest = older ? one : stale.get(0);
                   stale.clear();
                   stale.addAll(List.of(oldest, one));
@@ -135,15 +134,21 @@ final class Rewrites {
                 return published;
               });
     }
-    if (!stale.isEmpty() && (wasteful || stale.get(0).getCreatedUnixMs() < nowMs - keepMs)) {
+    if (!stale.isEmpty() && (wasteful || ageMs(stale.get(0)) > keepMs)) {
       return stale.get(1);
     }
     Segment first = scan ? reader.segments().at(state.getLogStartOffset()) : null;
     return first != null
-            && first.getCreatedUnixMs() < nowMs - SaveLimits.periodMs(keepMs) / 2
+            && ageMs(first) > SaveLimits.periodMs(keepMs) / 2
             && first.getFirstOffset() < reader.firstKept()
         ? first
         : null;
+  }
+
+  /** A time in the future is of a wrong clock. It must not keep deleted events in the bucket. */
+  private long ageMs(Segment segment) {
+    long ageMs = context.time().unixMs() - segment.getCreatedUnixMs();
+    return ageMs < 0 ? Long.MAX_VALUE : ageMs;
   }
 
   private static boolean isStale(Segment segment, PartitionState state) {

@@ -137,7 +137,7 @@ public final class Rounds {
     PointName uploaded = PointName.parse(history.getUploadedPoint());
     PointList points =
         PointList.of(
-            folder, uploaded == null ? 0 : uploaded.number(), one -> one.belongsTo(history));
+            folder, uploaded == null ? 0 : uploaded.number(), one -> one.isBegunBy(history));
     PointName foreign = points.foreignTo(history);
     if (foreign != null && leader.image().backup().getForeignPoint().isEmpty()) {
       leader.commit(change().setForeignPoint(foreign.toString()).build());
@@ -220,17 +220,9 @@ public final class Rounds {
     PointGroup before = published(number);
     if (asked.backedUp(group).isEmpty()) {
       results.remove(number);
-      // An empty cycle lets the collector delete the earlier ones.
-      boolean wasEmpty = before.hasManifest() && before.getManifest().getParts() == 0;
-      Cycle cycle =
-          wasEmpty
-              ? before.getManifest().getCycle()
-              : Cycle.newBuilder().setNumber(nextNumber).build();
-      return PointGroup.newBuilder()
-          .setRaftGroup(number)
-          .setRecoveries(group.recoveries())
-          .setManifest(Manifest.newBuilder().setCycle(cycle))
-          .build();
+      PointGroup empty =
+          PointGroup.newBuilder().setRaftGroup(number).setRecoveries(group.recoveries()).build();
+      return withEmptyCycle(empty, before.getManifest().getCycle().getNumber());
     }
     GroupSaved result =
         results.computeIfAbsent(
@@ -251,6 +243,17 @@ public final class Rounds {
                 ? before.getBehindSinceUnixMs()
                 : currentUnixMs.getOrDefault(number, point.getBeganUnixMs());
     return before.toBuilder().setBehindSinceUnixMs(since).build();
+  }
+
+  private static boolean isEmpty(PointGroup group) {
+    return group.getBehindSinceUnixMs() == 0 && group.getManifest().getParts() == 0;
+  }
+
+  /** An empty cycle lets the collector delete all earlier ones, also those of another copy. */
+  private static PointGroup withEmptyCycle(PointGroup group, long number) {
+    return group.toBuilder()
+        .setManifest(Manifest.newBuilder().setCycle(Cycle.newBuilder().setNumber(number)))
+        .build();
   }
 
   /** That a Raft group has fallen behind is no reason for a point. That it has caught up is. */
@@ -283,6 +286,7 @@ public final class Rounds {
             .setBeginPoint(PointWriter.newBuilder().setId(writer).setLastNumber(number))
             .setUploadedPoint(parent)
             .build());
+    groups.replaceAll((raftGroup, one) -> isEmpty(one) ? withEmptyCycle(one, number) : one);
     Catalog now = nextCatalog();
     CatalogId id = point.getCatalog();
     // A catalog that is damaged in the bucket would otherwise spoil all later points.
@@ -319,6 +323,7 @@ public final class Rounds {
             before -> {
               PointGroup now = groups.get(before.getRaftGroup());
               return now != null
+                  && !isEmpty(now)
                   && !now.getManifest().getCycle().equals(before.getManifest().getCycle());
             });
   }

@@ -40,7 +40,9 @@ record BackupCommands(MetadataState state) {
         PointWriters writers = MetadataReader.pointWriters(batch);
         long from = Math.max(writers.getCheckedFrom(), command.getAcceptBelow());
         put(writers.toBuilder().setCheckedFrom(from), batch);
-        state.putBackup(now.toBuilder().clearForeignPoint().setAcceptedUnixMs(timeMs), batch);
+        state.putBackup(
+            now.toBuilder().clearForeignPoint().setAcceptedUnixMs(timeMs).setAcceptedBelow(from),
+            batch);
       }
       case CHANGE_NOT_SET ->
           throw new IllegalStateException("a command for the backup is of a newer version");
@@ -72,7 +74,7 @@ record BackupCommands(MetadataState state) {
       next.clearCollectedUnixMs();
     }
     if (!sameFolder) {
-      next.clearForeignPoint().clearAcceptedUnixMs();
+      next.clearForeignPoint().clearAcceptedUnixMs().clearAcceptedBelow();
       put(MetadataReader.pointWriters(batch).toBuilder().clearUploadedPoint(), batch);
     }
     next.setUrl(wanted.getUrl()).setClusterId(wanted.getClusterId());

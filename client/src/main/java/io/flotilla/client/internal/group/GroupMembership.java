@@ -181,7 +181,7 @@ final class GroupMembership {
       TopicPartition first = pending.iterator().next();
       CallError error =
           CallErrors.unavailable(
-              "%s-%d is not ready (%d in all); it may be offline, see that node's log"
+              "%s-%d is not ready (%d in all); it may be offline or being restored"
                   .formatted(first.getTopic(), first.getPartition(), pending.size()));
       claims.failed(PARTITIONS, stream.route(), error, error.errorClass());
     }

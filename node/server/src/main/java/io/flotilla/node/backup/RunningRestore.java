@@ -86,7 +86,8 @@ final class RunningRestore implements AutoCloseable {
   }
 
   private void failed(FlotillaException why) {
-    if (retryMs == RETRY_MS_MIN) {
+    // A restore that has ended is interrupted in its last step.
+    if (retryMs == RETRY_MS_MIN && why.reason() != ErrorReason.ERROR_REASON_SHUTTING_DOWN) {
       LOG.warn("{} waits: {}", RestoreStatus.id(job.getNumber()), why.getMessage());
     }
     obstacle = why;

@@ -67,7 +67,8 @@ final class LagSampler {
     Map<Key, Oldest> known = new HashMap<>();
     reads = 0;
     for (Partition partition : partitions.get()) {
-      if (partition.leads() && !partition.closed()) {
+      // No group can read a topic that a restore fills, so its lag would only cause an alert.
+      if (partition.leads() && !partition.closed() && partition.gate().ofWrite() == null) {
         for (Map.Entry<String, OffsetState> committed :
             partition.committedOffsets().all().entrySet()) {
           String group = committed.getKey();

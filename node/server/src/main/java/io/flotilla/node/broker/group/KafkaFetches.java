@@ -127,7 +127,7 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets) {
     Stream<TopicInfo> topics =
         known.getListsAllTopics()
             ? known.getTopicIdsList().stream().map(image.topicsById()::get).filter(Objects::nonNull)
-            : image.topics().values().stream();
+            : image.topics().values().stream().filter(KafkaFetches::isVisible);
     for (TopicInfo topic : topics.toList()) {
       if (context
           .caller()
@@ -139,6 +139,14 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets) {
       }
     }
     return parts;
+  }
+
+  /**
+   * A topic that a restore still fills must not fail the list of every group. Only tools ask for
+   * all offsets; a consumer names its partitions.
+   */
+  private static boolean isVisible(TopicInfo topic) {
+    return !topic.isRestoring() || topic.restoring().getReadable();
   }
 
   private CompletableFuture<List<Offset>> read(

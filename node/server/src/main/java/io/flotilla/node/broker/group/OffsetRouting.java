@@ -177,9 +177,17 @@ public record OffsetRouting(Router router, LeaderOffsetCalls local) {
                 context,
                 led -> local.read(led, request, context),
                 (node, some) -> there(node, some, request, context),
-                one -> !one.hasFailure() || !ErrorClass.isTransient(one.getFailure().getReason()),
+                OffsetRouting::isFinal,
                 LeaderOffsetCalls::unreadable,
                 (id, snapshot) -> {}));
+  }
+
+  /** A restore may take hours. Waiting for it would delay the answer about all other topics. */
+  private static boolean isFinal(OffsetSnapshot one) {
+    ErrorReason reason = one.getFailure().getReason();
+    return !one.hasFailure()
+        || !ErrorClass.isTransient(reason)
+        || reason == ErrorReason.ERROR_REASON_RESTORING;
   }
 
   private CompletableFuture<List<OffsetSnapshot>> there(

@@ -1,7 +1,9 @@
 package io.flotilla.node.broker.member;
 
 import io.flotilla.node.broker.group.OffsetRouting;
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.AssignedPartition;
 import io.flotilla.proto.v1.OffsetReset;
 import java.util.List;
@@ -51,8 +53,11 @@ final class MemberClaims {
   private static Claimed claimed(HeldPartition one, OffsetRouting.Result result) {
     AppendOutcome outcome = result.outcome();
     if (outcome == null) {
-      LOG.info(
-          "could not claim a partition; retrying partition={}: {}", one.id(), result.failure());
+      FlotillaException why = Objects.requireNonNull(result.failure());
+      if (why.reason() != ErrorReason.ERROR_REASON_RESTORING) { // That may last for hours.
+        LOG.info(
+            "could not claim a partition; retrying partition={}: {}", one.id(), why.getMessage());
+      }
       return new Claimed(one, null);
     }
     long start = outcome.getCommittedOffset().getOffset();

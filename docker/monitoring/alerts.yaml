@@ -96,6 +96,18 @@ groups:
           description: "Its oldest event that is not committed has waited for {{ $value | humanizeDuration }}."
           runbook_url: docs/operating/alerts.md#flotillagrouplagging
 
+      - alert: FlotillaBackupBehind
+        # Only the metadata leader reports a lag above 0. Without a leader, nothing is backed up.
+        expr: >-
+          max by (job) (flotilla_backup_lag_seconds) > 300 + 2 * max by (job) (flotilla_backup_interval_seconds)
+          or max by (job) (flotilla_backup_lag_seconds) == 0 and max by (job) (flotilla_backup_interval_seconds) > 0
+        for: 5m
+        labels: {severity: warn}
+        annotations:
+          summary: The backup of {{ $labels.job }} is behind.
+          description: "A restore would lack the last {{ $value | humanizeDuration }}. 0 means that the metadata has no leader."
+          runbook_url: docs/operating/alerts.md#flotillabackupbehind
+
       - alert: FlotillaLeadershipFlapping
         expr: max by (job) (flotilla_raft_group_leader_changes) > 3
         for: 10m

@@ -26,14 +26,8 @@ class AlertRulesTest {
    */
   @Test
   void aClusterThatIsDownStillAlertsHoursLater() throws IOException {
-    Tools.assume("Prometheus", "promtool --version");
-    Path test = folder.resolve("test.yaml");
-    Files.writeString(
-        test,
+    evaluate(
         """
-        rule_files: ["%s"]
-        evaluation_interval: 1m
-        tests:
           - interval: 1m
             input_series:
               - {series: 'up{job="f"}', values: '1x10 0x300'}
@@ -58,9 +52,37 @@ class AlertRulesTest {
               - expr: count(ALERTS{alertname="FlotillaNodeDown"})
                 eval_time: 1h
                 exp_samples: []
-        """
-            .formatted(Shipped.FOLDER.resolve("alerts.yaml").toAbsolutePath()));
+        """);
+  }
 
+  @Test
+  void aBackupAlertsWhenItIsBehindOrHasNoLeaderButNotWhenItIsStopped() throws IOException {
+    String one =
+        """
+          - interval: 1m
+            input_series:
+              - {series: 'flotilla_backup_interval_seconds{job="f"}', values: '%s'}
+              - {series: 'flotilla_backup_lag_seconds{job="f"}', values: '%s'}
+            promql_expr_test:
+              - expr: count(ALERTS{alertstate="firing", alertname="FlotillaBackupBehind"})
+                eval_time: 20m
+                exp_samples: [%s]
+        """;
+    String fires = "{labels: '{}', value: 1}";
+    evaluate(
+        one.formatted("10x30", "5+60x30", fires)
+            + one.formatted("10x30", "0x30", fires)
+            + one.formatted("3600x30", "5+60x30", "")
+            + one.formatted("10x30", "5x18 90000 5x10", "") // A new metadata leader.
+            + one.formatted("0x30", "0x30", ""));
+  }
+
+  private void evaluate(String tests) throws IOException {
+    Tools.assume("Prometheus", "promtool --version");
+    Path test = folder.resolve("test.yaml");
+    Path rules = Shipped.FOLDER.resolve("alerts.yaml").toAbsolutePath();
+    Files.writeString(
+        test, "rule_files: ['" + rules + "']\nevaluation_interval: 1m\ntests:\n" + tests);
     Script.Result told = Script.in(folder).run(SOON, "promtool", "test", "rules", test.toString());
 
     assertThat(told.exitCode()).as(told.output()).isZero();

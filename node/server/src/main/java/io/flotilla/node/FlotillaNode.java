@@ -247,7 +247,8 @@ public final class FlotillaNode implements AutoCloseable {
                 scrubber,
                 replicas::stuckGroups,
                 security,
-                leaderChanges));
+                leaderChanges,
+                backups));
     web =
         new Web(
             config,

@@ -83,7 +83,7 @@ public enum Check {
           + " restart members that hang"),
   BACKUP_BEHIND(
       "BackupBehind",
-      false,
+      true,
       "fix the cause that is named, usually the bucket or a node; the backup then catches up"
           + " by itself. More: docs/operating/backup.md"),
   BACKUP_DAMAGED(

@@ -188,6 +188,11 @@ public final class Backups implements AutoCloseable {
     }
   }
 
+  /** Whether this node leads the metadata, and so knows the status and the restores. */
+  public boolean leads() {
+    return node.metadataLeadership() != null;
+  }
+
   /** The status. Only the metadata leader knows it. */
   public BackupStatus status() {
     RunningBackup now = running;

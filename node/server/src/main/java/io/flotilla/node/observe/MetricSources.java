@@ -1,5 +1,6 @@
 package io.flotilla.node.observe;
 
+import io.flotilla.node.backup.Backups;
 import io.flotilla.node.broker.group.UnclaimedLag;
 import io.flotilla.node.broker.verify.Scrubber;
 import io.flotilla.node.config.NodeConfig;
@@ -26,4 +27,5 @@ public record MetricSources(
     Scrubber scrubber,
     IntSupplier stuckGroups,
     NodeSecurity security,
-    LeaderChanges leaderChanges) {}
+    LeaderChanges leaderChanges,
+    Backups backups) {}

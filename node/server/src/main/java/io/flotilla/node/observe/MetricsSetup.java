@@ -40,7 +40,8 @@ public final class MetricsSetup implements AutoCloseable {
               NodeMetrics.metrics(NodeMetrics.RAFT),
               List.of(SYNC),
               NodeMetrics.metrics(NodeMetrics.STORE),
-              NodeMetrics.metrics(NodeMetrics.SECURITY))
+              NodeMetrics.metrics(NodeMetrics.SECURITY),
+              BackupMetrics.METRICS)
           .flatMap(List::stream)
           .toList();
 
@@ -54,6 +55,7 @@ public final class MetricsSetup implements AutoCloseable {
   public MetricsSetup(NodeMeters meters, TrafficMeters traffic, MetricSources of) {
     meters.process();
     new NodeMetrics(of).register(meters);
+    new BackupMetrics(of.backups(), of.images()).register(meters);
     Latency syncs = meters.latency(SYNC);
     sync = nanos -> syncs.record(nanos, TimeUnit.NANOSECONDS);
     RatisMetrics.listen(listener);

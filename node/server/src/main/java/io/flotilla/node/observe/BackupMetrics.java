@@ -1,0 +1,100 @@
+package io.flotilla.node.observe;
+
+import io.flotilla.node.backup.Backups;
+import io.flotilla.node.backup.RestoreStatus;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.metrics.Metric;
+import io.flotilla.node.metrics.NodeMeters;
+import io.flotilla.proto.state.v1.RestoreJob;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** The metrics of the backup and of restores, sampled when they are read. Thread-safe. */
+record BackupMetrics(Backups backups, Supplier<MetadataImage> images) {
+
+  private static final double MS_A_SECOND = 1_000;
+  private static final String LEADER = " 0 on nodes that do not lead the metadata.";
+
+  private static final Metric INTERVAL =
+      Metric.gauge(
+          "flotilla_backup_interval_seconds",
+          "The time between two points of the backup; 0 while no backup runs."
+              + " The value is the same on all nodes.");
+  private static final Metric LAG =
+      Metric.gauge(
+          "flotilla_backup_lag_seconds",
+          "How much of the most recent time a restore would lack, while the backup runs."
+              + " Until a new metadata leader has a whole point, it counts from the backup's"
+              + " start."
+              + LEADER);
+  private static final Metric OBJECTS =
+      Metric.counter(
+          "flotilla_backup_uploaded_objects_total",
+          "Segments and manifests that this node has uploaded.");
+  private static final Metric BYTES =
+      Metric.counter(
+          "flotilla_backup_uploaded_bytes_total",
+          "Bytes of the segments and manifests that this node has uploaded.");
+  private static final Metric MISSED =
+      Metric.gauge(
+          "flotilla_backup_missed_events",
+          "Events that were deleted before their upload, since this node leads the metadata."
+              + LEADER);
+  private static final Metric LOST =
+      Metric.gauge(
+          "flotilla_backup_lost_objects",
+          "Objects of the backup that were found missing or damaged, and are not replaced yet."
+              + LEADER);
+  private static final Metric FAILED =
+      Metric.gauge(
+          "flotilla_restores_failed",
+          "Restores that cannot continue without the operator, including a standby." + LEADER);
+  private static final Metric STANDBY_LAG =
+      Metric.gauge(
+          "flotilla_standby_lag_seconds",
+          "On a standby, the time since it last had all of its source's backup. Add the source's"
+              + " flotilla_backup_lag_seconds for what a promotion would lack."
+              + LEADER);
+
+  static final List<Metric> METRICS =
+      List.of(INTERVAL, LAG, OBJECTS, BYTES, MISSED, LOST, FAILED, STANDBY_LAG);
+
+  void register(NodeMeters meters) {
+    meters.gauge(
+        INTERVAL, () -> backups.runs() ? images.get().backup().getIntervalMs() / MS_A_SECOND : 0);
+    meters.gauge(LAG, this::lag);
+    meters.counter(OBJECTS, () -> backups.uploads().objects());
+    meters.counter(BYTES, () -> backups.uploads().bytes());
+    meters.gauge(MISSED, () -> backups.status().missedEvents());
+    meters.gauge(LOST, () -> backups.status().lostObjects().size());
+    meters.gauge(FAILED, () -> restores().stream().filter(RestoreStatus::failed).count());
+    meters.gauge(STANDBY_LAG, this::standbyLag);
+  }
+
+  private double lag() {
+    return backups.runs() && backups.leads()
+        ? since(Math.max(backups.status().toUnixMs(), images.get().backup().getStartedUnixMs()))
+        : 0;
+  }
+
+  private List<RestoreStatus> restores() {
+    return backups.leads() ? backups.restores().all() : List.of();
+  }
+
+  /** An idle source writes no points. So the last look at the bucket counts, too. */
+  private double standbyLag() {
+    for (RestoreStatus one : restores()) {
+      RestoreJob job = one.job();
+      if (job.getFollow() && !job.getEnded()) {
+        long had = Math.max(job.getReachedUnixMs(), one.checkedUnixMs());
+        return since(had == 0 ? job.getStartedUnixMs() : had);
+      }
+    }
+    return 0;
+  }
+
+  /** Never 0, which tells the alert that no node leads the metadata. */
+  private double since(long unixMs) {
+    return Math.max(1, backups.unixMs() - unixMs) / MS_A_SECOND;
+  }
+}

@@ -213,6 +213,7 @@ class KafkaSettingsTest {
         "compress=false",
         "--set",
         "message.bytes.max=1KiB");
+    cluster.nodes.flotilla(0, "topic", "alter", "both", "--set", "retention.paused=true");
     assertThat(own("both"))
         .isEqualTo(
             Map.of("segment.ms", "5", "retention.ms", "3600000", "max.message.bytes", "1024"));
@@ -238,7 +239,8 @@ class KafkaSettingsTest {
           .isZero();
     }
     assertThat(own("both")).isEqualTo(Map.of("flush.ms", "7"));
-    assertThat(cluster.nodes.flotilla(0, "topic", "describe", "both")).contains("compress=false");
+    assertThat(cluster.nodes.flotilla(0, "topic", "describe", "both"))
+        .contains("compress=false", "retention.paused=true");
   }
 
   @Test

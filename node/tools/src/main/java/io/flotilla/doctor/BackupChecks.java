@@ -109,7 +109,11 @@ public final class BackupChecks {
       found.fail(
           "another copy of this cluster writes to its backup: point " + status.foreignPoint());
     }
-    status.lostObjects().forEach(object -> found.fail("the backup has lost an object: " + object));
+    if (!status.lostObjects().isEmpty()) {
+      found.fail(
+          "the backup has lost " + DisplayFormat.count(status.lostObjects().size(), "object"));
+      status.lostObjects().forEach(found::fail);
+    }
     if (!status.collectorProblem().isEmpty()) {
       found.warn("old objects of the backup are not deleted: " + status.collectorProblem());
     }
@@ -123,7 +127,11 @@ public final class BackupChecks {
     for (Restore one : restores) {
       String name = one.id() + (one.topic().isEmpty() ? "" : " of topic " + one.topic());
       if (one.state() == Restore.State.FAILED) {
-        found.fail(name + " has failed: " + one.obstacle());
+        found.fail(
+            "the restore of "
+                + (one.topic().isEmpty() ? "the cluster" : "topic " + one.topic())
+                + " has failed");
+        found.fail(one.id() + ": " + one.obstacle());
       } else if (one.state() == Restore.State.RUNNING) {
         seen.add(
             name

@@ -132,7 +132,7 @@ class BackupChecksTest {
     restore(Restore.State.FOLLOWING, "", day, day);
     expect(Check.RESTORES, Verdict.WARN, "behind the newest point");
     restore(Restore.State.FAILED, "s-1-0-0 is missing", day, day);
-    expect(Check.RESTORES, Verdict.FAIL, "restore-7 has failed: s-1-0-0 is missing");
+    expect(Check.RESTORES, Verdict.FAIL, "the cluster has failed", "restore-7: s-1-0-0 is missing");
   }
 
   @Test

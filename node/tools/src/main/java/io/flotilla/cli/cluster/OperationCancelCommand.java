@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
       "end one such as replicas-orders, restore the topic's replication factor:",
       "flotilla topic alter orders --replicas 3",
       "",
-      "Cancelling a restore deletes its unfinished topics. For a standby these are all its topics."
+      "Cancelling a restore deletes its unfinished topics. To end a standby, promote it."
     })
 @Examples(
     value = {"flotilla operation cancel drain-4", "flotilla operation cancel balance"},

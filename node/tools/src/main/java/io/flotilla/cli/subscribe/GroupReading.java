@@ -134,7 +134,7 @@ final class GroupReading implements GroupListener {
       idleReported = true;
       note(
           "no partition is assigned to this reader: other members have them all, or the topic"
-              + " is gone");
+              + " is gone, being restored, or on a standby");
     }
   }
 

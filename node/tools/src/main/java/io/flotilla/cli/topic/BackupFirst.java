@@ -18,8 +18,10 @@ final class BackupFirst {
   boolean skip;
 
   /** Says until when deleted events can be restored, and when they are erased. */
-  static String kept(Instant until, boolean utc) {
-    return "The backup keeps the events until "
+  String kept(Instant until, boolean utc) {
+    return "The backup keeps "
+        + (skip ? "the events that it already has" : "the events")
+        + " until "
         + Text.time(until, utc)
         + ", and erases them within 4 more days.";
   }

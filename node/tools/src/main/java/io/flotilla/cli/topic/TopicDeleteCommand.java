@@ -186,7 +186,7 @@ final class TopicDeleteCommand extends ClusterAction<List<TopicDeleteCommand.Out
     Output one = saved.get(0);
     return List.of(
         "deleted " + what + size,
-        BackupFirst.kept(Objects.requireNonNull(one.restorableUntil()), utc())
+        backup.kept(Objects.requireNonNull(one.restorableUntil()), utc())
             + (saved.size() < done.size() ? " It has " + saved.size() + " of these topics." : ""),
         (done.size() == 1 ? "To undo it" : "To undo it, for each topic")
             + ": flotilla topic restore "

@@ -195,7 +195,7 @@ final class TopicTrimCommand extends ClusterAction<List<TopicTrimCommand.Row>> {
     for (Row row : trimmed) {
       if (row.events() > 0 && row.restorableUntil() != null) {
         String at = row.restorableAt() == null ? "TIME" : Json.time(row.restorableAt());
-        terminal.note(BackupFirst.kept(row.restorableUntil(), utc()));
+        terminal.note(backup.kept(row.restorableUntil(), utc()));
         terminal.note(
             "To get them back: flotilla topic restore "
                 + name

@@ -6,6 +6,8 @@ import io.flotilla.proto.types.v1.BatchEncoding;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.EventBatch;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.IntPredicate;
 import java.util.function.LongConsumer;
 import java.util.zip.CRC32C;
@@ -216,10 +218,42 @@ public final class KafkaBatch {
         count++;
       }
     }
+    return uncompressed(out, count, maxTimestampMs);
+  }
+
+  private static EventBatch uncompressed(ByteBuffer out, int count, long maxTimestampMs) {
     out.putShort(ATTRIBUTES_AT, (short) 0).putLong(MAX_TIMESTAMP_AT, maxTimestampMs);
     ByteBuffer sealed = seal(out, count);
     return new KafkaBatch(UnsafeByteOperations.unsafeWrap(sealed))
         .stored(sealed.remaining(), maxTimestampMs);
+  }
+
+  /** The bytes of each record of a stored batch. */
+  List<ByteString> recordBytes(EventBatch stored) {
+    List<ByteString> all = new ArrayList<>();
+    for (RecordCursor record = open(stored); record.next(); ) {
+      all.add(record.slice(record.start, record.end - record.start));
+    }
+    return all;
+  }
+
+  /**
+   * An uncompressed batch of some of the records.
+   *
+   * @param from the offset delta that becomes 0
+   * @param span how many offsets it covers
+   */
+  EventBatch part(EventBatch stored, ByteString records, int from, int span) {
+    ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + records.size());
+    bytes.substring(0, HEADER_BYTES).copyTo(out);
+    int count = 0;
+    long maxTimestampMs = 0;
+    var record = new RecordCursor(records, baseTimestampMs(), stored.getMaxTimestampUnixMs());
+    for (; record.next(); count++) {
+      record.copyTo(out, record.offsetDelta - from);
+      maxTimestampMs = Math.max(maxTimestampMs, record.timestampMs);
+    }
+    return uncompressed(out.putInt(LAST_DELTA_AT, span - 1), count, maxTimestampMs);
   }
 
   /** Completes a batch that was written up to the buffer's position, and flips the buffer. */

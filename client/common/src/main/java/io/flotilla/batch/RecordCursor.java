@@ -1,6 +1,7 @@
 package io.flotilla.batch;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import java.nio.ByteBuffer;
 
 /**
@@ -27,6 +28,9 @@ final class RecordCursor {
   private final long baseTimestampMs;
   private final long missingTimestampMs;
   private int at;
+  private int deltaAt;
+  private int afterDeltaAt;
+  private int bodyAt;
   private int keyAt;
   private int valueAt;
   private int headersAt;
@@ -56,10 +60,13 @@ final class RecordCursor {
     end = plain.size();
     int size = length(0);
     end = at + size;
+    bodyAt = at;
     var unusedAttributes = nextByte();
     timestampMs = baseTimestampMs + varint(Long.SIZE);
     timestampMs = timestampMs == -1 ? missingTimestampMs : timestampMs;
+    deltaAt = at;
     offsetDelta = (int) varint(Integer.SIZE);
+    afterDeltaAt = at;
     keyBytes = length(-1);
     keyAt = skip(keyBytes);
     valueBytes = length(-1);
@@ -74,6 +81,25 @@ final class RecordCursor {
       throw malformed();
     }
     return true;
+  }
+
+  /** Writes the record with another offset delta. */
+  void copyTo(ByteBuffer out, int delta) {
+    ByteString before = slice(bodyAt, deltaAt - bodyAt);
+    ByteString after = slice(afterDeltaAt, end - afterDeltaAt);
+    put(before.size() + CodedOutputStream.computeSInt32SizeNoTag(delta) + after.size(), out);
+    before.copyTo(out);
+    put(delta, out);
+    after.copyTo(out);
+  }
+
+  /** Writes a number that is not negative, in zigzag encoding. */
+  private static void put(int number, ByteBuffer out) {
+    int rest = number << 1;
+    for (; rest > 0x7f; rest >>>= 7) {
+      out.put((byte) (rest | 0x80));
+    }
+    out.put((byte) rest);
   }
 
   ByteString key() {

@@ -40,14 +40,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A user publishes a batch that only a larger window compresses. Compaction compresses it again,
- * and it becomes twenty times as large. The events behind it must stay readable.
+ * A user publishes a batch that only a higher level compresses. Compaction compresses it again, and
+ * it becomes seven times as large. The events behind it must stay readable and restorable.
  */
 @Tag("campaign")
 class GrownBatchTest {
 
   private static final Duration SOON = Duration.ofMinutes(1);
   private static final int KEYS = 21;
+  private static final int WORD_BYTES = 40;
   private static final int LARGEST = BatchLimits.defaults().uncompressedBytesMax();
 
   @Test
@@ -71,15 +72,21 @@ class GrownBatchTest {
             SecuredNodes.with(
                     nodes.adminToken(), ConsumerServiceGrpc.newBlockingStub(nodes.channel(node)))
                 .withMaxInboundMessageSize(2 * LARGEST);
-        await().atMost(SOON).until(() -> reader.fetch(stored).getSerializedSize() > LARGEST);
+        await().atMost(SOON).until(() -> reader.fetch(stored).getSerializedSize() > LARGEST / 4);
       }
-      var all = SubscribeOptions.builder().topic("table").from(StartPosition.earliest());
-      try (Subscriber subscriber = victim.subscribe(all.build())) {
-        List<ReceivedEvent> read = new ArrayList<>();
-        await()
-            .atMost(SOON)
-            .until(() -> read.addAll(subscriber.poll(Duration.ofSeconds(1))) && read.size() > KEYS);
-        assertThat(read.get(KEYS).key()).asString(StandardCharsets.UTF_8).isEqualTo("later");
+      nodes.flotilla("backup", "start", folder.resolve("bucket").toString());
+      nodes.flotilla("backup", "now");
+      nodes.flotilla("topic", "restore", "table", "--as", "copy");
+      for (String topic : List.of("table", "copy")) {
+        var all = SubscribeOptions.builder().topic(topic).from(StartPosition.earliest());
+        try (Subscriber subscriber = victim.subscribe(all.build())) {
+          List<ReceivedEvent> read = new ArrayList<>();
+          await()
+              .atMost(SOON)
+              .until(
+                  () -> read.addAll(subscriber.poll(Duration.ofSeconds(1))) && read.size() > KEYS);
+          assertThat(read.get(KEYS).key()).asString(StandardCharsets.UTF_8).isEqualTo("later");
+        }
       }
     }
   }
@@ -96,20 +103,25 @@ class GrownBatchTest {
     stream.onCompleted();
   }
 
-  /** Almost 16 MiB of events with the same random value. Only the small first one is superseded. */
+  /** Events of 8 MB, made of a few random words. Only the small first one is superseded. */
   private static EventBatch batch() {
-    byte[] noise = new byte[798_899];
-    new Random(1).nextBytes(noise);
+    Random random = new Random(1);
+    byte[] words = new byte[8_000 * WORD_BYTES];
+    random.nextBytes(words);
     EventList.Builder events = EventList.newBuilder();
     for (int i = -1; i < KEYS; i++) {
+      ByteBuffer value = ByteBuffer.allocate(i < 0 ? 0 : 10_000 * WORD_BYTES);
+      while (value.hasRemaining()) {
+        value.put(words, random.nextInt(8_000) * WORD_BYTES, WORD_BYTES);
+      }
       events
           .addEventsBuilder()
           .setKey(ByteString.copyFromUtf8("k" + Math.max(i, 0)))
-          .setValue(i < 0 ? ByteString.EMPTY : ByteString.copyFrom(noise))
+          .setValue(ByteString.copyFrom(value.flip()))
           .setTimestampUnixMs(1);
     }
     byte[] plain = events.build().toByteArray();
-    byte[] payload = Zstd.compress(plain, 7);
+    byte[] payload = Zstd.compress(plain, 9);
     ByteBuffer header = ByteBuffer.allocate(20).putInt(Compression.COMPRESSION_ZSTD_VALUE);
     CRC32C crc = new CRC32C();
     crc.update(header.putInt(KEYS + 1).putInt(plain.length).putLong(1).flip());

@@ -1,6 +1,6 @@
 package io.flotilla.node.backup.restore;
 
-import io.flotilla.batch.BatchCodec;
+import io.flotilla.batch.StoredBatches;
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.ManifestIndex;
 import io.flotilla.node.backup.format.SegmentFile;
@@ -175,7 +175,7 @@ record EventImport(
     }
     List<StoredBatch> sound = new ArrayList<>(batches.size());
     for (StoredBatch batch : batches) {
-      if (BatchCodec.crcMatches(batch.getBatch())) {
+      if (StoredBatches.isSound(batch)) {
         sound.add(batch);
       } else {
         lack(copy, "the batch at offset " + batch.getBaseOffset() + " of " + copy + " is damaged");

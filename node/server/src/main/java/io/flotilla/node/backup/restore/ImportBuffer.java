@@ -1,6 +1,8 @@
 package io.flotilla.node.backup.restore;
 
+import com.google.common.collect.Iterables;
 import io.flotilla.batch.BatchOffsets;
+import io.flotilla.batch.StoredBatches;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.ImportBatches;
@@ -50,7 +52,7 @@ final class ImportBuffer {
 
   /** Extends a partition to an offset, with those of the batches that it lacks. */
   void add(PartitionCopy copy, List<StoredBatch> batches, long end) {
-    for (StoredBatch batch : batches) {
+    for (StoredBatch batch : Iterables.concat(Iterables.transform(batches, this::parts))) {
       if (BatchOffsets.next(batch) > copy.needed()) {
         int size = batch.getSerializedSize() + Long.BYTES;
         if (size + OVERHEAD_BYTES > context.entryBytesMax()) {
@@ -67,6 +69,13 @@ final class ImportBuffer {
       open(copy, 0).command.setEndOffset(end);
       copy.next = end;
     }
+  }
+
+  /** Compaction can make a batch larger than any Raft entry. */
+  private List<StoredBatch> parts(StoredBatch batch) {
+    return batch.getSerializedSize() + Long.BYTES + OVERHEAD_BYTES > context.entryBytesMax()
+        ? StoredBatches.split(batch, context.commandBytes())
+        : List.of(batch);
   }
 
   private Open open(PartitionCopy copy, int size) {

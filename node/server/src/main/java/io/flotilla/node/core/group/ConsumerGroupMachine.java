@@ -293,7 +293,8 @@ public final class ConsumerGroupMachine implements StateMachine {
     if (group != null) {
       return group;
     }
-    long owner = creator(command);
+    // A user's share depends on the order in which groups are created, which a restore changes.
+    long owner = command.hasImportGroup() ? 0 : creator(command);
     LongStream owners = groups.values().stream().mapToLong(each -> each.row().getOwner());
     if (!Owners.hasRoom(owner, groups.size(), GroupLimits.GROUPS_MAX, owners)) {
       throw new FlotillaException(
@@ -306,7 +307,8 @@ public final class ConsumerGroupMachine implements StateMachine {
     }
     memory.require(owner, name.length());
     // It is born below the minimum, so the committed offsets of a lost group belong to it.
-    ConsumerGroup created = ConsumerGroup.create(name, owner, generationFloor + 1, timeMs);
+    ConsumerGroup created =
+        ConsumerGroup.create(name, creator(command), generationFloor + 1, timeMs);
     if (command.hasNoteTopics() || command.getJoin().hasKafka()) {
       var simple = KafkaGroup.newBuilder().setClassic(true);
       created.change(row -> row.setKafka(simple).setListsAllTopics(true));

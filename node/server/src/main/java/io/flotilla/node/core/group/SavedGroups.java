@@ -73,7 +73,7 @@ public final class SavedGroups {
             .filter(topic -> group.remembered(topic.getTopicId()) == null)
             .toList();
     long bytes = unknown.stream().mapToLong(GroupMemory::bytes).sum();
-    memory.require(group.row().getOwner(), bytes);
+    memory.require(0, bytes); // One user whose share is full must not stop a restore.
     memory.charge(group.row().getName(), group.row().getOwner(), bytes);
     if (isNew) {
       group.change(row -> row.addAllSubscriptions(command.getSubscriptionsList()));

@@ -3,6 +3,7 @@ package io.flotilla.node.core.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
+import io.flotilla.proto.state.v1.ImportGroup;
 import io.flotilla.proto.state.v1.OpenGroup;
 import io.flotilla.proto.state.v1.UpdateTopics;
 import java.util.function.IntFunction;
@@ -31,6 +32,12 @@ class GroupSharesTest {
     return Groups.join(groups.member(user + "-" + number, "t1").setOwner(user)).setGroup(group);
   }
 
+  private static ConsumerGroupCommand.Builder restored() {
+    ImportGroup.Builder group = ImportGroup.newBuilder().setOwner(MALLORY);
+    IntStream.range(1, 1_000).forEach(id -> group.addTopics(Groups.known("t" + id, 1)));
+    return ConsumerGroupCommand.newBuilder().setGroup("restored").setImportGroup(group);
+  }
+
   @Test
   void oneUserGetsHalfOfTheGroups() {
     OpenGroup open = OpenGroup.newBuilder().setOwner(MALLORY).build();
@@ -41,6 +48,7 @@ class GroupSharesTest {
 
     assertThat(accepted(1, i -> join(MALLORY, "more", i))).isZero();
     assertThat(accepted(1, i -> join(VICTOR, "more", i))).isOne();
+    assertThat(accepted(1, i -> restored())).as("a restore ignores the shares").isOne();
   }
 
   @Test
@@ -62,6 +70,7 @@ class GroupSharesTest {
     groups.reopen();
 
     assertThat(groups.apply(large.apply(400)).get(0).getMessage()).contains("too much memory");
+    assertThat(accepted(1, i -> restored())).as("a restore ignores the shares").isOne();
     assertThat(accepted(1, i -> join(VICTOR, "more", i))).isOne();
 
     accepted(50, i -> Groups.remove("m", true).setGroup("m" + i));

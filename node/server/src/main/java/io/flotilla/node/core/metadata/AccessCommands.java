@@ -46,6 +46,13 @@ record AccessCommands(MetadataState state) {
     String who = command.getWho();
     AccessState before = state.access().rows().get(who);
     boolean user = NAME.matcher(who).matches();
+    if (before != null && before.getRestored() && RestoreCommands.follows(state.backup())) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_POLICY_VIOLATION,
+          "this standby copies "
+              + who
+              + " from its source, which would undo the change. Make it there, or first run flotilla cluster promote");
+    }
     if (command.getDelete()) {
       if (isExternal(who) && before != null && before.getLocked()) {
         throw FlotillaException.invalid(

@@ -110,7 +110,7 @@ public record MetadataImage(
 
   /** Whether this cluster follows the backup of another one. */
   public boolean isStandby() {
-    return backup.getRestoresList().stream().anyMatch(job -> job.getFollow() && !job.getEnded());
+    return RestoreCommands.follows(backup);
   }
 
   /** The topics that a restore has created and not opened. */

@@ -27,6 +27,10 @@ record RestoreCommands(MetadataState state) {
     return backup.getRestoresList().stream().filter(job -> !job.getEnded()).toList();
   }
 
+  static boolean follows(BackupState backup) {
+    return active(backup).stream().anyMatch(RestoreJob::getFollow);
+  }
+
   /** While a cluster's topics are being created, nobody else may take their names. */
   static void requireMayCreate(CreateTopic topic, BackupState backup) {
     if (topic.hasRestoring()) {

@@ -14,9 +14,11 @@ import com.google.protobuf.ByteString;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.AccessToken;
 import io.flotilla.proto.state.v1.AlterAccess;
+import io.flotilla.proto.state.v1.AlterRestore;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.Requester;
+import io.flotilla.proto.state.v1.RestoreJob;
 import io.flotilla.proto.types.v1.AccessRule;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
@@ -78,6 +80,27 @@ class AccessCommandsTest {
 
   private static AlterAccess.Builder by(String user, AlterAccess.Builder change) {
     return change.setRequester(Requester.newBuilder().setName(user).setTokenId(user));
+  }
+
+  private void alterRestore(AlterRestore.Builder change) {
+    metadata.apply(MetadataCommand.newBuilder().setAlterRestore(change).build());
+  }
+
+  @Test
+  void aStandbyRejectsARevocationThatItsNextPointWouldUndo() {
+    AccessState copied = AccessState.newBuilder().setWho("anna").addTokens(token("anna")).build();
+    alterRestore(AlterRestore.newBuilder().setJob(RestoreJob.newBuilder().setFollow(true)));
+    alterRestore(AlterRestore.newBuilder().setNumber(1).addPutAccess(copied));
+
+    for (var change :
+        List.of(alter("anna").addRemoveTokens("anna"), alter("anna").setDelete(true))) {
+      assertThat(apply(change).getError()).isEqualTo(ErrorReason.ERROR_REASON_POLICY_VIOLATION);
+    }
+    done(create("local"));
+
+    alterRestore(
+        AlterRestore.newBuilder().setNumber(1).setJob(RestoreJob.newBuilder().setEnded(true)));
+    done(alter("anna").addRemoveTokens("anna"));
   }
 
   @Test

@@ -25,7 +25,7 @@ public record BackupFirst(Router router, Backups backups) {
 
   private static final Duration WAIT_MAX = Duration.ofSeconds(15);
 
-  private boolean covers(TopicInfo topic) {
+  boolean covers(TopicInfo topic) {
     return backups.runs() && topic.isBackedUp() && !topic.isRestoring();
   }
 

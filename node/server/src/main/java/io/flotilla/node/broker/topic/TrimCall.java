@@ -1,5 +1,8 @@
 package io.flotilla.node.broker.topic;
 
+import static java.util.Objects.requireNonNull;
+
+import io.flotilla.node.broker.read.StartPositions;
 import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.Retrying;
@@ -10,6 +13,8 @@ import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.LeaderCall;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Position;
+import io.flotilla.proto.types.v1.StartFrom;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.TrimPartitionRequest;
 import io.flotilla.proto.v1.TrimPartitionResponse;
@@ -48,10 +53,24 @@ record TrimCall(
               + topic.name()
               + "\" has cleanup=compact: events are removed only by compaction");
     }
+    boolean backsUp = !request.getSkipBackup() && backup.covers(topic);
+    if (!backsUp || request.getBeforeOffset() != HIGH_WATERMARK) {
+      return trim(topic, id, request.getBeforeOffset());
+    }
+    // Events that arrive during the backup are not in it, so they must stay.
+    Position latest = Position.newBuilder().setKind(StartFrom.START_FROM_LATEST).build();
+    return new StartPositions(router)
+        .exact(topic, List.of(id.partition()), latest, context)
+        .thenCompose(ends -> trim(topic, id, requireNonNull(ends.get(id.partition()))));
+  }
+
+  private CompletableFuture<TrimPartitionResponse> trim(
+      TopicInfo topic, PartitionId id, long before) {
     // Use the id, so that a retry cannot trim a recreated topic with the same name.
     TrimPartitionRequest exact =
         request.toBuilder()
             .setTopicId(topic.topicId())
+            .setBeforeOffset(before)
             .setSkipBackup(backup.backups().runs())
             .build();
     LeaderCall call = new LeaderCall(router, context.direct());
@@ -60,7 +79,10 @@ record TrimCall(
         .thenCompose(
             savedMs ->
                 new Retrying(context, true)
-                    .run(() -> call.onLeader(id, this::here, node -> there(node, exact)))
+                    .run(
+                        () ->
+                            call.onLeader(
+                                id, local -> here(local, before), node -> there(node, exact)))
                     .thenApply(
                         trimmed ->
                             trimmed.toBuilder()
@@ -74,8 +96,7 @@ record TrimCall(
     return PeerCalls.future(context.toPeer(stub).trimPartition(exact));
   }
 
-  private CompletableFuture<TrimPartitionResponse> here(Partition local) {
-    long before = request.getBeforeOffset();
+  private CompletableFuture<TrimPartitionResponse> here(Partition local, long before) {
     CompletableFuture<Long> start =
         before == HIGH_WATERMARK
             ? local.end().thenComposeAsync(local::trim, context.account())

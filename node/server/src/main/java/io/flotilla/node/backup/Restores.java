@@ -233,7 +233,8 @@ public final class Restores {
       return status(number);
     }
     List<String> lacks = new ArrayList<>();
-    if (!catchUp(number, max)) {
+    long askedMs = node.time().unixMs();
+    if (!catchUp(number, askedMs, max)) {
       lacks.add("newer points are still being imported");
     }
     RestoreStatus now = status(number);
@@ -252,7 +253,7 @@ public final class Restores {
         RestoreJob.newBuilder()
             .setEnded(true)
             .addAllGaps(Iterables.limit(lacks, MetadataLimits.RESTORE_NOTES_MAX));
-    if (now.checkedUnixMs() == 0 || !now.obstacle().isEmpty()) {
+    if (now.checkedUnixMs() < askedMs || !now.obstacle().isEmpty()) {
       end.addWarnings(
           "the source may have newer points: "
               + (now.obstacle().isEmpty() ? "the bucket does not answer" : now.obstacle()));
@@ -261,20 +262,25 @@ public final class Restores {
     return status(number);
   }
 
-  /** False if the time ran out while the import still advanced. */
-  private boolean catchUp(long number, Duration max) {
-    long askedMs = node.time().unixMs();
+  /**
+   * False if the time ran out while the import still advanced. Only the standby's own check counts:
+   * the times of points are by the source's clock.
+   */
+  private boolean catchUp(long number, long askedMs, Duration max) {
     long begin = node.time().nanos();
     long advanced = begin;
-    RestoreStatus last = null;
+    List<Object> last = List.of();
     Optional.ofNullable(running.get(number)).ifPresent(RunningRestore::retry);
     while (node.time().nanos() - begin < max.toNanos()) {
-      RestoreStatus now = status(number);
+      RestoreStatus status = status(number);
+      RunningRestore one = running.get(number);
+      // The bytes of the status are limited to the size of the first point.
+      List<Object> now = List.of(status, one == null ? -1 : one.restorer.bytesLeft());
       advanced = now.equals(last) ? advanced : node.time().nanos();
       last = now;
-      if (Math.max(now.checkedUnixMs(), now.job().getReachedUnixMs()) >= askedMs
+      if (status.checkedUnixMs() >= askedMs
           || node.time().nanos() - advanced > STALL_MAX.toNanos()
-          || Optional.ofNullable(running.get(number)).map(RunningRestore::obstacle).isPresent()) {
+          || (one != null && one.obstacle() != null)) {
         return true;
       }
       target.awaitChange(POLL);

@@ -152,6 +152,9 @@ public final class PointChoice {
                 timed ? Stream.empty() : catalog.getDeletedTopicsList().stream())
             .filter(wanted)
             .toList();
+    if (found.size() > 1) { // A restore that is repeated does not mean its own unfinished topic.
+      found = found.stream().filter(one -> !one.getIncomplete()).toList();
+    }
     if (found.size() != 1) {
       throw notOne(name, found, timed);
     }

@@ -1,5 +1,6 @@
 package io.flotilla.node.backup.restore;
 
+import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.proto.state.v1.CatalogTopic;
 import io.flotilla.proto.state.v1.RestoreJob;
 import io.flotilla.text.DisplayFormat;
@@ -55,7 +56,11 @@ public record RestorePlan(RestoreJob job, SavedCluster saved, List<CatalogTopic>
         .setTopicIdMin(choice.newest().catalog().getNextTopicId() + TOPIC_ID_MARGIN)
         .setTopicCount(topics.size())
         .addAllWarnings(choice.warnings());
-    topics.stream().map(saved::lack).filter(Objects::nonNull).forEach(job::addGaps);
+    topics.stream()
+        .map(saved::lack)
+        .filter(Objects::nonNull)
+        .limit(MetadataLimits.RESTORE_NOTES_MAX)
+        .forEach(job::addGaps);
     return new RestorePlan(job.build(), saved, topics);
   }
 

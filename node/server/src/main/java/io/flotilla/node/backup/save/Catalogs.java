@@ -44,7 +44,7 @@ public record Catalogs(StoredTopicSettings defaults, int batchBytesMax) {
             PointName.of(one.getLastPoint()).number() < oldestNumber
                 || image.topic((int) one.getTopicId()) != null); // A recovery has brought it back.
     for (CatalogTopic one : before.getTopicsList()) {
-      if (previous != null && image.topic((int) one.getTopicId()) == null) {
+      if (previous != null && !one.getIncomplete() && image.topic((int) one.getTopicId()) == null) {
         deleted.add(
             CatalogTopic.newBuilder()
                 .setTopicId(one.getTopicId())

@@ -1,0 +1,173 @@
+package io.flotilla.nodes.backup;
+
+import static io.flotilla.nodes.backup.BackedCluster.eventually;
+import static io.flotilla.nodes.backup.BackedCluster.files;
+import static io.flotilla.nodes.backup.BackedCluster.from;
+import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_DONE;
+import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_FAILED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.collect.Iterables;
+import io.flotilla.node.backup.format.BackupFolder;
+import io.flotilla.node.backup.format.ObjectNames;
+import io.flotilla.node.backup.format.PointName;
+import io.flotilla.node.bucket.FaultyBucket;
+import io.flotilla.node.bucket.FaultyBucket.Kind;
+import io.flotilla.proto.state.v1.Point;
+import io.flotilla.proto.state.v1.SavedBatches;
+import io.flotilla.proto.v1.CancelOperationRequest;
+import io.flotilla.proto.v1.ClusterServiceGrpc;
+import io.flotilla.proto.v1.PromoteClusterRequest;
+import io.flotilla.proto.v1.Restore;
+import io.flotilla.proto.v1.RestoreTopicRequest;
+import io.flotilla.proto.v1.StartBackupRequest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Restores meet repeated commands, wrong clocks, and a bucket that hangs or lies. */
+@Timeout(90)
+class OddRestoresTest {
+
+  private static final long HOUR_MS = Duration.ofHours(1).toMillis();
+  private static final FaultyBucket.Requests EVENT_READS =
+      (kind, name) -> kind == Kind.GET && name.contains(ObjectNames.GROUPS);
+
+  @TempDir static Path dir;
+  private static BackedCluster source;
+  private static BackedCluster target;
+
+  private Path url = dir;
+  private FaultyBucket bucket;
+  private BackupFolder folder;
+
+  @BeforeAll
+  static void startClusters() throws Exception {
+    source = new BackedCluster(1, dir.resolve("source"));
+    target = new BackedCluster(1, dir.resolve("target"));
+  }
+
+  @AfterAll
+  static void stopClusters() {
+    source.close();
+    target.close();
+  }
+
+  @BeforeEach
+  void backUpOneEvent() throws IOException {
+    url = Files.createTempDirectory(dir, "bucket");
+    bucket = FaultyBucket.at(url);
+    source.create("orders");
+    source.publish("orders", "a");
+    source.start(url, Duration.ofDays(7));
+    source.now();
+    folder = new BackupFolder(bucket.real(), source.status().getClusterId());
+  }
+
+  @AfterEach
+  void forgetAll() {
+    bucket.heal();
+    source.clear();
+    target.clear();
+    bucket.close();
+  }
+
+  private static Restore promote() {
+    return target.backup().promoteCluster(PromoteClusterRequest.getDefaultInstance()).getRestore();
+  }
+
+  private void follow() {
+    String id = target.restore(from(url).setFollow(true)).getId();
+    eventually(() -> target.restore(id), standby -> standby.getCheckedUnixMs() > 0);
+  }
+
+  @Test
+  void aRestoreCanBeRepeatedWhileItRunsAndAfterItWasCancelled() {
+    RestoreTopicRequest.Builder orders = RestoreTopicRequest.newBuilder().setTopic("orders");
+    source.delete("orders");
+    bucket.hang(EVENT_READS);
+    String id = source.backup().restoreTopic(orders.build()).getRestore().getId();
+    eventually(bucket::waiting, reads -> reads > 0);
+    source.now();
+
+    assertThat(source.backup().restoreTopic(orders.build()).getRestore().getId()).isEqualTo(id);
+
+    ClusterServiceGrpc.newBlockingStub(source.channel())
+        .cancelOperation(CancelOperationRequest.newBuilder().setId(id).build());
+    bucket.heal();
+    source.now();
+    assertThat(source.restore(orders).getState()).isEqualTo(RESTORE_STATE_DONE);
+    assertThat(source.values("orders")).containsExactly("0=a");
+  }
+
+  @Test
+  void aTrimOfAllEventsKeepsThoseThatArriveDuringItsBackup() {
+    source.backup().startBackup(StartBackupRequest.newBuilder().setIntervalMs(HOUR_MS).build());
+    source.now();
+    source.publish("orders", "b");
+    bucket.hang(FaultyBucket.PUTS);
+    var trim = CompletableFuture.runAsync(() -> source.trim("orders", -1));
+    eventually(bucket::waiting, uploads -> uploads > 0);
+
+    source.publish("orders", "late");
+    bucket.heal();
+    trim.join();
+
+    assertThat(source.values("orders")).containsExactly("2=late");
+  }
+
+  @Test
+  void aPlannedSwitchLosesNothingIfTheSourcesClockIsAhead() {
+    source.backup().startBackup(StartBackupRequest.newBuilder().setIntervalMs(HOUR_MS).build());
+    PointName name = PointName.of(source.now().getName());
+    Point ahead =
+        folder.point(name).toBuilder().setBeganUnixMs(name.endedUnixMs() + HOUR_MS).build();
+    folder.put(ObjectNames.point(name), ahead.toByteString());
+    follow();
+    source.publish("orders", "b");
+    source.now();
+    bucket.delay(EVENT_READS, Duration.ofMillis(300));
+
+    assertThat(promote().getWarningsList()).isEmpty();
+
+    assertThat(target.values("orders")).containsExactly("0=a", "1=b");
+  }
+
+  @Test
+  @Tag("campaign")
+  void aPromotionThatGivesUpOnTheBucketSaysSo() {
+    follow();
+    bucket.hang(EVENT_READS);
+    source.publish("orders", "b");
+    source.now();
+
+    assertThat(promote().getWarningsList()).anyMatch(one -> one.contains("may have newer points"));
+  }
+
+  /** Compaction would fail on that batch, on every replica and after every restart. */
+  @Test
+  void aForgedBatchWithCorrectChecksumsIsNotImported() throws IOException {
+    source.stop();
+    Path file = Iterables.getOnlyElement(files(url, "s-" + source.topic("orders").getTopicId()));
+    String name = url.resolve(folder.clusterId()).relativize(file).toString();
+    SavedBatches.Builder forged = folder.read(name, SavedBatches.parser()).toBuilder();
+    forged.getBatchesBuilder(0).addOffsetDeltas(-1);
+    folder.put(name, forged.build().toByteString());
+
+    Restore failed = target.restore(from(url));
+
+    assertThat(failed.getState()).isEqualTo(RESTORE_STATE_FAILED);
+    assertThat(failed.getObstacle()).contains("offset 0 of partition orders-0 is damaged");
+    assertThat(target.restore(from(url).setPartial(true)).getGapsList()).hasSize(1);
+  }
+}

@@ -9,6 +9,9 @@ import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_BUCKET_UNAVAIL
 import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_DONE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Iterators;
 import com.google.common.util.concurrent.Uninterruptibles;
@@ -47,6 +50,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** The bucket or a leader fails in the middle of a step. Every point stays true. */
 @Timeout(120)
@@ -347,6 +351,26 @@ class BucketFaultsTest {
     Files.move(unmounted, url, StandardCopyOption.ATOMIC_MOVE);
     source.now();
     assertAllIsRestored();
+  }
+
+  @Test
+  void aStopDuringAnUploadIsNotLoggedAsAFault() {
+    source.now();
+    Logger log = (Logger) LoggerFactory.getLogger("io.flotilla.node.backup.RunningBackup");
+    ListAppender<ILoggingEvent> lines = new ListAppender<>();
+    lines.start();
+    log.addAppender(lines);
+    bucket.hang((kind, name) -> kind == Kind.PUT && name.contains("/points/"));
+    source.publish("orders", "a");
+    eventually(bucket::waiting, count -> count > 0);
+
+    source.stop();
+
+    bucket.heal();
+    source.start(url, WEEK);
+    source.now();
+    log.detachAppender(lines);
+    assertThat(lines.list).isEmpty();
   }
 
   @Test

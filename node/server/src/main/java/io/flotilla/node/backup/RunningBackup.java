@@ -71,6 +71,9 @@ final class RunningBackup implements AutoCloseable {
   private final AtomicBoolean woken = new AtomicBoolean();
   private final AtomicBoolean collects = new AtomicBoolean();
 
+  /** The work in progress then fails, which is no fault of the backup. */
+  private volatile boolean closed;
+
   private volatile BackupStatus status;
   private volatile String collectorProblem = "";
   private volatile long collectAfterNanos;
@@ -220,7 +223,7 @@ final class RunningBackup implements AutoCloseable {
             .toList();
     FlotillaException fault = fault(result);
     String problem = fault == null ? "" : String.valueOf(fault.getMessage());
-    if (problem.isEmpty() != before.problem().isEmpty()) {
+    if (!closed && problem.isEmpty() != before.problem().isEmpty()) {
       LOG.warn(
           problem.isEmpty() ? "the backup works again{}" : "the backup fails; retrying: {}",
           problem);
@@ -287,7 +290,7 @@ final class RunningBackup implements AutoCloseable {
             collectorProblem = "";
           } catch (RuntimeException e) {
             String why = String.valueOf(BackupPeers.rejection(e).getMessage());
-            if (!why.equals(collectorProblem)) {
+            if (!closed && !why.equals(collectorProblem)) {
               LOG.warn("old objects of the backup are not deleted; retrying: {}", why);
             }
             collectorProblem = why;
@@ -303,6 +306,7 @@ final class RunningBackup implements AutoCloseable {
   /** Fails the waiting callers, so that they ask the next leader. */
   @Override
   public void close() {
+    closed = true;
     FlotillaException ended =
         FlotillaException.notLeader("this node no longer runs the backup", null);
     waiters.forEach(one -> one.done.completeExceptionally(ended));

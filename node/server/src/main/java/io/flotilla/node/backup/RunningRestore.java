@@ -36,6 +36,9 @@ final class RunningRestore implements AutoCloseable {
       new TaskThread("flotilla-restore", "a restore failed; retrying");
   private volatile @Nullable FlotillaException obstacle;
 
+  /** The step in progress then fails, which is no obstacle. */
+  private volatile boolean closed;
+
   // Confined to the thread.
   private Runnable cancelNext = () -> {};
   private long retryMs = RETRY_MS_MIN;
@@ -86,8 +89,7 @@ final class RunningRestore implements AutoCloseable {
   }
 
   private void failed(FlotillaException why) {
-    // A restore that has ended is interrupted in its last step.
-    if (retryMs == RETRY_MS_MIN && why.reason() != ErrorReason.ERROR_REASON_SHUTTING_DOWN) {
+    if (!closed && retryMs == RETRY_MS_MIN) {
       LOG.warn("{} waits: {}", RestoreStatus.id(job.getNumber()), why.getMessage());
     }
     obstacle = why;
@@ -103,6 +105,7 @@ final class RunningRestore implements AutoCloseable {
 
   @Override
   public void close() {
+    closed = true;
     thread.close();
   }
 }

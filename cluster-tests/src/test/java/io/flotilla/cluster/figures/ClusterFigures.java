@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Measures a cluster of real processes with the Java client and prints one line per figure. Figures
@@ -39,6 +40,7 @@ import java.util.concurrent.TimeUnit;
  *       watch} measures the cost of metrics, console and traces. {@code drain} empties a node that
  *       holds gigabytes. {@code secure} measures the cost of TLS, tokens and rules. {@code store}
  *       compares a node that holds a terabyte with an empty one.
+ *   <li>{@code backup} stands for all of {@link BackupFigures}. They run without other figures.
  * </ul>
  */
 public final class ClusterFigures {
@@ -69,6 +71,10 @@ public final class ClusterFigures {
     }
     if (List.of(args).contains("store")) {
       StoreFigures.run(nodes);
+      return;
+    }
+    if (Stream.of(args).anyMatch(figure -> figure.startsWith("backup"))) {
+      BackupFigures.run(nodes, List.of(args).subList(1, args.length));
       return;
     }
     String settings = List.of(args).contains("drain") ? DiskFigures.NO_BALANCING : "";

@@ -1,11 +1,13 @@
 package io.flotilla.cluster.campaign;
 
+import io.flotilla.client.BackupPoint;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.cluster.check.Checker;
 import io.flotilla.cluster.check.History;
 import io.flotilla.cluster.check.HistoryFile;
 import io.flotilla.cluster.check.Violation;
 import io.flotilla.cluster.check.Violation.Invariant;
+import io.flotilla.cluster.harness.TestBucket;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.FullLoad;
 import io.flotilla.cluster.workload.Target;
@@ -19,13 +21,18 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs scenarios on one cluster, one after the other, and checks each. Each scenario has its own
  * topic under full load. It fails as void if too few events were acknowledged or no fault was
- * injected. Confined to the test's thread.
+ * injected. With a bucket the backup runs, and {@link #loseAllAndRestore} ends the campaign.
+ * Confined to the test's thread.
  */
 final class Campaign {
   /** The availability target; see DESIGN, "What it must reach". */
@@ -49,6 +56,11 @@ final class Campaign {
   private final TestCluster cluster;
   private final Path reports;
   private final KillTimes kills = new KillTimes();
+  private final @Nullable CampaignBackup backup;
+
+  /** The topics of the last scenario. They stay until the next one, for the restore. */
+  private final Map<String, History> last = new TreeMap<>();
+
   private long acknowledged;
   private long faults;
   private int runs;
@@ -80,8 +92,10 @@ final class Campaign {
    * Uses a running cluster.
    *
    * @param reports the folder for histories and reports
+   * @param bucket null for no backup; otherwise see {@link CampaignBackup#prepare}
    */
-  Campaign(TestCluster cluster, Path reports) {
+  Campaign(TestCluster cluster, Path reports, @Nullable TestBucket bucket) {
+    this.backup = bucket == null ? null : new CampaignBackup(cluster, bucket);
     this.cluster = cluster;
     this.reports = reports;
     try {
@@ -101,7 +115,7 @@ final class Campaign {
         stage -> {
           long end = System.nanoTime() + lasts.toNanos();
           do {
-            scenario.round(stage);
+            stage.play(scenario);
           } while (System.nanoTime() < end);
         });
   }
@@ -118,7 +132,7 @@ final class Campaign {
           Collections.shuffle(order, stage.random());
           for (Scenario scenario : order) {
             System.out.println("  " + scenario);
-            scenario.round(stage);
+            stage.play(scenario);
             stage.awaitProgress();
           }
         });
@@ -128,16 +142,23 @@ final class Campaign {
     String topic = name.toLowerCase(Locale.ROOT) + "-" + ++runs;
     System.out.printf("%s: seed=%d on %d nodes%n", name, seed, cluster.size());
     Random random = new Random(seed);
+    last.keySet().forEach(this::delete);
+    last.clear();
+    BackupPoint first = backup == null ? null : backup.begin();
     cluster.createTopic(topic, PARTITIONS);
     // Kafka's clients double the load. Nodes that are saturated need minutes to catch up.
     Target target = new Target(topic, PARTITIONS, cluster.hasKafka() ? 2 * pause : pause);
     FullLoad load = FullLoad.start(cluster, target, random.nextLong());
     try (load) {
-      Stage stage = new Stage(cluster, load, topic, PARTITIONS, random, kills, calms);
+      TestBucket bucket = backup == null ? null : backup.bucket();
+      Stage stage = new Stage(cluster, load, topic, PARTITIONS, random, kills, calms, bucket);
       List<Violation> stuck = new ArrayList<>();
       Duration caughtUp = Duration.ZERO;
       try {
         caughtUp = hurt(rounds, load, stage);
+        if (backup != null && first != null) {
+          backup.check(first, load.history().acknowledged());
+        }
       } catch (AssertionError e) {
         System.out.printf("%s: STUCK, seed=%d: %s%n", name, seed, e.getMessage());
         stuck.add(new Violation(Invariant.GOES_ON, String.valueOf(e.getMessage())));
@@ -145,10 +166,22 @@ final class Campaign {
       }
       Outcome outcome = judge(name, seed, stage.faults(), load.history(), caughtUp, stuck);
       if (stuck.isEmpty()) {
-        delete(topic);
+        last.put(topic, load.history());
       }
       return outcome;
     }
+  }
+
+  /** Destroys the cluster, restores it on so many new nodes, and checks the last scenario again. */
+  List<Violation> loseAllAndRestore(int nodes) {
+    if (last.isEmpty()) {
+      return List.of(new Violation(Invariant.GOES_ON, "void: the last scenario has not ended"));
+    }
+    List<Violation> violations = Objects.requireNonNull(backup).loseAllAndRestore(last, nodes);
+    System.out.printf(
+        "all nodes lost, restored on %d: %s%n",
+        nodes, violations.isEmpty() ? "sound" : "BROKEN " + violations);
+    return violations;
   }
 
   /** Returns how long the cluster took to recover fully. */

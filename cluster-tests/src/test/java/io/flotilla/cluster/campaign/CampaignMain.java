@@ -1,5 +1,6 @@
 package io.flotilla.cluster.campaign;
 
+import io.flotilla.cluster.harness.TestBucket;
 import io.flotilla.cluster.harness.TestCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,10 +36,11 @@ public final class CampaignMain {
     long seed = Long.parseLong(options.getOrDefault("seed", "1"));
     Path reports = Path.of(options.getOrDefault("reports", "cluster-tests/target/campaign"));
     boolean sound;
-    try (TestCluster cluster =
-        TestCluster.of(nodes).onNetwork().onDisks(DISK_BYTES).withClocks().withKafka()) {
-      cluster.start();
-      sound = run(new Campaign(cluster, reports), cluster, minutes, seed);
+    try (TestBucket bucket = new TestBucket();
+        TestCluster cluster =
+            TestCluster.of(nodes).onNetwork().onDisks(DISK_BYTES).withClocks().withKafka()) {
+      CampaignBackup.prepare(cluster, bucket).start();
+      sound = run(new Campaign(cluster, reports, bucket), cluster, minutes, seed);
     }
     System.exit(sound ? 0 : 1);
   }
@@ -68,11 +70,13 @@ public final class CampaignMain {
     }
     System.out.println("campaign: " + campaign);
     broken.forEach(outcome -> System.out.println("BROKEN " + outcome));
+    boolean restored = campaign.loseAllAndRestore(3).isEmpty();
     boolean inTime = campaign.kills().inTime();
     System.out.println(
         "VERDICT: "
             + (broken.isEmpty() ? "no promise was broken" : broken.size() + " scenarios broken")
+            + (restored ? "" : "; the restored cluster is wrong")
             + (inTime ? "" : "; killed leaders were replaced too late"));
-    return broken.isEmpty() && inTime;
+    return broken.isEmpty() && restored && inTime;
   }
 }

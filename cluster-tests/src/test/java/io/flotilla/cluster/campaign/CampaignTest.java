@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.cluster.harness.LoopDisk;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.SlowDisk;
+import io.flotilla.cluster.harness.TestBucket;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.Seeds;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -29,12 +31,15 @@ class CampaignTest {
 
   static final long DISK_BYTES = 1L << 30;
 
+  @AutoClose private static final TestBucket bucket = new TestBucket();
+
   @RegisterExtension
   static final TestCluster cluster =
-      TestCluster.of(3).onNetwork().onDisks(DISK_BYTES).withClocks().withKafka();
+      CampaignBackup.prepare(
+          TestCluster.of(3).onNetwork().onDisks(DISK_BYTES).withClocks().withKafka(), bucket);
 
   private static final Campaign campaign =
-      new Campaign(cluster, NodeProcess.home().resolve("cluster-tests/target/campaign"));
+      new Campaign(cluster, NodeProcess.home().resolve("cluster-tests/target/campaign"), bucket);
 
   @BeforeAll
   static void requireEverything() {
@@ -48,6 +53,11 @@ class CampaignTest {
     Campaign.Outcome outcome = campaign.run(scenario, LASTS, Seeds.next("CampaignTest"));
 
     assertThat(outcome.violations()).as("%s", outcome.report()).isEmpty();
+  }
+
+  @AfterAll
+  static void theLostClusterIsRestored() {
+    assertThat(campaign.loseAllAndRestore(3)).isEmpty();
   }
 
   @AfterAll

@@ -6,11 +6,13 @@ import io.flotilla.cluster.harness.LoopDisk;
 import io.flotilla.cluster.harness.Night;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.SlowDisk;
+import io.flotilla.cluster.harness.TestBucket;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.Seeds;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,8 +31,8 @@ class EachFaultTest {
       EnumSet.of(Scenario.ROLLING_RESTART, Scenario.DISKS_IN_TURN, Scenario.ADDRESSES_CHANGED);
 
   /**
-   * Omitted: parts of POWER_LOSS_OF_ALL, mixed faults, and what DiskEndTest, OldDisksTest and
-   * CopiedNodeTest cover.
+   * Omitted: parts of POWER_LOSS_OF_ALL, mixed faults, and what BucketFaultsTest, DiskEndTest,
+   * OldDisksTest and CopiedNodeTest cover.
    */
   private static final Set<Scenario> AT_NIGHT =
       EnumSet.of(
@@ -40,6 +42,7 @@ class EachFaultTest {
           Scenario.PAUSE_COORDINATOR,
           Scenario.POWER_LOSS_OF_ONE,
           Scenario.MIX,
+          Scenario.BUCKET_FAULTS,
           Scenario.DISK_FULL,
           Scenario.STRANGERS,
           Scenario.SNAPSHOT_RESTORED,
@@ -49,7 +52,9 @@ class EachFaultTest {
   /** Names of scenarios, with commas between them. They run in place of the usual ones. */
   private static final String CHOSEN = System.getProperty("flotilla.scenarios", "");
 
-  @RegisterExtension static final TestCluster cluster = cluster();
+  @AutoClose private static final TestBucket bucket = new TestBucket();
+
+  @RegisterExtension static final TestCluster cluster = CampaignBackup.prepare(cluster(), bucket);
 
   private static TestCluster cluster() {
     TestCluster nodes = TestCluster.of(3).onNetwork().onDisks(CampaignTest.DISK_BYTES).withClocks();
@@ -65,7 +70,7 @@ class EachFaultTest {
   @Test
   void noFaultLosesDuplicatesOrReordersEvents() {
     Campaign campaign =
-        new Campaign(cluster, NodeProcess.home().resolve("cluster-tests/target/campaign"));
+        new Campaign(cluster, NodeProcess.home().resolve("cluster-tests/target/campaign"), bucket);
 
     Set<Scenario> scenarios = EnumSet.complementOf(EnumSet.copyOf(IN_TURN));
     if (!Night.ON) {
@@ -80,5 +85,6 @@ class EachFaultTest {
     System.out.println("campaign: " + campaign);
 
     assertThat(outcome.violations()).as("%s", outcome.report()).isEmpty();
+    assertThat(campaign.loseAllAndRestore(Night.ON ? 3 : 1)).isEmpty();
   }
 }

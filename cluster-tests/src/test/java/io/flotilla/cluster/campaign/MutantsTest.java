@@ -71,7 +71,7 @@ class MutantsTest {
       cluster.start();
       Campaign campaign =
           new Campaign(
-              cluster, NodeProcess.home().resolve("cluster-tests/target/campaign/" + mutant));
+              cluster, NodeProcess.home().resolve("cluster-tests/target/campaign/" + mutant), null);
 
       Set<Invariant> found = Set.of();
       for (int attempt = 0; attempt < 3 && Collections.disjoint(found, broken); attempt++) {

@@ -1,6 +1,7 @@
 package io.flotilla.cluster.campaign;
 
 import com.google.errorprone.annotations.Immutable;
+import io.flotilla.cluster.harness.BucketAgent.Fault;
 import io.flotilla.cluster.harness.Deployment;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Volumes;
@@ -227,6 +228,20 @@ enum Scenario {
         stage.start(node);
         foreign.kill();
         stage.calm();
+      }),
+
+  /** The backup's bucket fails in each way in turn. Publishing must not notice. */
+  BUCKET_FAULTS(
+      stage -> {
+        for (Fault fault : Stage.BUCKET_FAULTS) {
+          stage.withBucket(
+              fault,
+              () -> {
+                stage.last(stage.about(3, 6));
+                stage.awaitProgress();
+              });
+          stage.last(stage.about(1, 3));
+        }
       }),
 
   /** A clock is off by hours or days, and a disk is very slow. */

@@ -3,8 +3,10 @@ package io.flotilla.cluster.campaign;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
+import io.flotilla.cluster.harness.BucketAgent.Fault;
 import io.flotilla.cluster.harness.Night;
 import io.flotilla.cluster.harness.NodeProcess;
+import io.flotilla.cluster.harness.TestBucket;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.harness.Volumes;
 import io.flotilla.cluster.workload.FullLoad;
@@ -13,14 +15,19 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import org.apache.kafka.clients.consumer.GroupProtocol;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The context of a scenario: the cluster, its load, and a random source. Each action is recorded in
  * the history and counts as a fault, unless it heals one. Confined to the test's thread.
  */
 final class Stage {
+  static final List<Fault> BUCKET_FAULTS =
+      List.of(Fault.DOWN, Fault.FULL, Fault.HANGS, Fault.LOSES_ANSWERS, Fault.NOT_MOUNTED);
+
   private static final Duration MARGIN = Duration.ofSeconds(30);
   private static final int PROGRESS = 100;
   private static final int CALM_SECONDS_MIN = 3;
@@ -34,10 +41,12 @@ final class Stage {
   private final Random random;
   private final KillTimes kills;
   private final boolean calms;
+  private final @Nullable TestBucket bucket;
   private int faults;
 
   /**
    * @param calms whether clients get a few seconds without faults after each round
+   * @param bucket null if the cluster has no backup
    */
   Stage(
       TestCluster cluster,
@@ -46,7 +55,8 @@ final class Stage {
       int partitions,
       Random random,
       KillTimes kills,
-      boolean calms) {
+      boolean calms,
+      @Nullable TestBucket bucket) {
     this.cluster = cluster;
     this.load = load;
     this.topic = topic;
@@ -54,6 +64,7 @@ final class Stage {
     this.random = random;
     this.kills = kills;
     this.calms = calms;
+    this.bucket = bucket;
   }
 
   TestCluster cluster() {
@@ -112,6 +123,31 @@ final class Stage {
   void hurt(String what) {
     faults++;
     load.fault(what);
+  }
+
+  /** Runs a round. If there is a backup, its bucket fails during every third round or so. */
+  void play(Scenario scenario) {
+    if (bucket != null && scenario != Scenario.BUCKET_FAULTS && random.nextInt(3) == 0) {
+      withBucket(
+          BUCKET_FAULTS.get(random.nextInt(BUCKET_FAULTS.size())), () -> scenario.round(this));
+    } else {
+      scenario.round(this);
+    }
+  }
+
+  /** The fault lasts until the action has ended and a request has met it. */
+  void withBucket(Fault fault, Runnable action) {
+    TestBucket failing = Objects.requireNonNull(bucket, "this scenario needs a backup");
+    hurt("the bucket: " + fault);
+    int before = failing.requests();
+    failing.set(fault);
+    try {
+      action.run();
+      Await.until("a request meets the fault", Campaign.SOON, () -> failing.requests() > before);
+    } finally {
+      failing.set(Fault.NONE);
+    }
+    load.fault("heal the bucket");
   }
 
   /** Kills the leader of a partition; it stays down. */

@@ -41,11 +41,22 @@ public final class ReplicaDump {
 
   /** The same where node 1 may have left: {@code any} says where the replicas are. */
   static void record(Wire any, IntFunction<Wire> wires, String topic, History history) {
+    record(any, wires, topic, history, 0);
+  }
+
+  /** Adds the replicas of a restored cluster. In the history its nodes are numbered from 101. */
+  public static void recordRestored(IntFunction<Wire> wires, String topic, History history) {
+    record(wires.apply(1), wires, topic, history, 100);
+  }
+
+  private static void record(
+      Wire any, IntFunction<Wire> wires, String topic, History history, int shift) {
     for (Partition partition : partitions(any, topic)) {
       for (int node : partition.getReplicasList()) {
         List<ReceivedEvent> events = read(wires.apply(node), topic, partition.getNumber());
-        history.holds(partition.getNumber(), node, events.stream().map(ReplicaDump::seen).toList());
-        history.digest(partition.getNumber(), node, digest(events));
+        history.holds(
+            partition.getNumber(), node + shift, events.stream().map(ReplicaDump::seen).toList());
+        history.digest(partition.getNumber(), node + shift, digest(events));
       }
     }
   }

@@ -71,21 +71,24 @@ final class TopicAdmin extends Client {
   }
 
   private void delete(String topic) {
-    insist(
-        () -> {
-          try {
-            var unused =
-                anyWire()
-                    .admin()
-                    .deleteTopic(DeleteTopicRequest.newBuilder().setTopic(topic).build());
-          } catch (StatusRuntimeException e) {
-            // An earlier attempt, whose answer was lost, has done it.
-            if (Rejection.from(e).reason() != ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND) {
-              throw e;
-            }
-          }
-        });
+    insist(() -> delete(topic, false));
     there.remove(topic);
+  }
+
+  private void delete(String topic, boolean skipBackup) {
+    DeleteTopicRequest request =
+        DeleteTopicRequest.newBuilder().setTopic(topic).setSkipBackup(skipBackup).build();
+    try {
+      var unused = anyWire().admin().deleteTopic(request);
+    } catch (StatusRuntimeException e) {
+      ErrorReason why = Rejection.from(e).reason();
+      // After TOPIC_NOT_FOUND an earlier attempt, whose answer was lost, has done it.
+      if (why == ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE && !skipBackup) {
+        delete(topic, true);
+      } else if (why != ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND) {
+        throw e;
+      }
+    }
   }
 
   /** Retries even after the stop, so that the outcome of every started call is known. */

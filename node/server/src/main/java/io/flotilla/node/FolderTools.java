@@ -2,6 +2,7 @@ package io.flotilla.node;
 
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.core.log.CarriedPartitions;
+import io.flotilla.node.core.log.EvictedPart;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.LogReplay;
 import io.flotilla.node.core.metadata.MetadataImage;
@@ -103,8 +104,16 @@ public final class FolderTools {
       Set<PartitionId> found = new TreeSet<>();
       CarriedPartitions.all(store).values().forEach(found::addAll);
       found.removeIf(wanted.negate());
-      found.forEach(
-          id -> export(new LogReader(store, id), batch -> batches.accept(batch, id.partition())));
+      List<String> evicted = new ArrayList<>();
+      for (PartitionId id : found) {
+        LogReader log = new LogReader(store, id);
+        export(log, batch -> batches.accept(batch, id.partition()));
+        if (log.state().getLocalStartOffset() > 0) {
+          evicted.add(
+              "below offset %d in partition %d"
+                  .formatted(log.state().getLocalStartOffset(), id.partition()));
+        }
+      }
       for (long group : topic == null ? Set.<Long>of() : new TreeSet<>(topic.groups())) {
         LogReplay replay =
             new LogReplay(
@@ -119,6 +128,12 @@ public final class FolderTools {
       }
       if (!damage.isEmpty()) {
         throw new IOException("the last events may be missing: " + String.join("; ", damage));
+      }
+      if (!evicted.isEmpty()) {
+        throw new IllegalStateException(
+            "evicted events are only in the backup, and were left out: "
+                + String.join(", ", evicted)
+                + ". flotilla topic restore reads them");
       }
       if (found.isEmpty()) {
         throw new IllegalStateException(dir + " has no events of this topic or partition");
@@ -155,7 +170,7 @@ public final class FolderTools {
 
   private static void export(LogReader log, Consumer<StoredBatch> batches) {
     long end = log.state().getNextOffset();
-    List<StoredBatch> read = log.read(log.state().getLogStartOffset(), end, READ_BYTES);
+    List<StoredBatch> read = log.read(EvictedPart.localStart(log.state()), end, READ_BYTES);
     while (!read.isEmpty()) {
       read.forEach(batches);
       read = log.read(BatchOffsets.next(read.get(read.size() - 1)), end, READ_BYTES);

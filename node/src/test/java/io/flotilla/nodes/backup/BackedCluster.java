@@ -22,18 +22,21 @@ import io.flotilla.proto.types.v1.ReceivedEvent;
 import io.flotilla.proto.types.v1.StartFrom;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
+import io.flotilla.proto.v1.AlterTopicRequest;
 import io.flotilla.proto.v1.BackUpNowRequest;
 import io.flotilla.proto.v1.Backup;
 import io.flotilla.proto.v1.BackupPoint;
 import io.flotilla.proto.v1.BackupServiceGrpc;
 import io.flotilla.proto.v1.BackupServiceGrpc.BackupServiceBlockingStub;
 import io.flotilla.proto.v1.BackupSource;
+import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CommittedOffset;
 import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.DeleteTopicRequest;
 import io.flotilla.proto.v1.DescribeBackupRequest;
+import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.flotilla.proto.v1.DescribeTopicRequest;
 import io.flotilla.proto.v1.FetchOffsetsRequest;
 import io.flotilla.proto.v1.FetchRequest;
@@ -44,6 +47,7 @@ import io.flotilla.proto.v1.ListRestoresRequest;
 import io.flotilla.proto.v1.ListTopicsRequest;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.proto.v1.Replica;
 import io.flotilla.proto.v1.Restore;
 import io.flotilla.proto.v1.RestoreClusterRequest;
 import io.flotilla.proto.v1.RestoreState;
@@ -235,6 +239,31 @@ final class BackedCluster implements AutoCloseable {
       next = read.getNextOffset();
     }
     return events;
+  }
+
+  void alter(String topic, TopicSettings.Builder set, String... reset) {
+    admin()
+        .alterTopic(
+            AlterTopicRequest.newBuilder()
+                .setTopic(topic)
+                .setSet(set)
+                .addAllResetSettings(List.of(reset))
+                .build());
+  }
+
+  ConsumerServiceGrpc.ConsumerServiceBlockingStub consumer() {
+    return ConsumerServiceGrpc.newBlockingStub(channel())
+        .withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+  }
+
+  /** The replicas of partition 0. */
+  List<Replica> replicas(String topic) {
+    return ClusterServiceGrpc.newBlockingStub(channel())
+        .describeCluster(DescribeClusterRequest.newBuilder().setIncludeReplicas(true).build())
+        .getReplicasList()
+        .stream()
+        .filter(one -> one.getTopic().equals(topic) && one.getPartition() == 0)
+        .toList();
   }
 
   private long offset(String topic, int partition, StartFrom kind) {

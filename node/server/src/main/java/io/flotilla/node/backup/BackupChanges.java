@@ -86,6 +86,14 @@ record BackupChanges(BackupNode node, BackupPeers peers) {
     List<String> warnings = new ArrayList<>();
     if (!image.backsUp(node.clusterId())) { // A lower window must work with a full bucket.
       BackupFolder folder = node.folder(wanted);
+      folder.bucket().createRoot();
+      boolean same =
+          before.getUrl().equals(wanted.getUrl())
+              && before.getClusterId().equals(wanted.getClusterId());
+      // In its own folder, one lost segment must not keep the backup of all topics from starting.
+      if (before.getRun() != 0 && !(same && folder.exists())) {
+        new EvictedTopics(node, peers).requireIn(folder);
+      }
       folder.create();
       warnings.addAll(probe(folder));
     }

@@ -36,6 +36,12 @@ final class BackupThreads implements AutoCloseable {
   /** Rewrites of segments. */
   final Executor rewrites = pool("flotilla-backup-rewrite", 1, 1);
 
+  /** Evictions. They wait for the bucket. */
+  final Executor evictions = pool("flotilla-backup-evict", 1, 1);
+
+  /** Evictions that an operator forces, because the bucket hangs. */
+  final Executor forcedEvictions = pool("flotilla-backup-force", 1, REQUESTS_WAITING_MAX);
+
   /** Deletions of a Raft group's old objects. */
   final Executor collections = pool("flotilla-backup-delete", 1, REQUESTS_WAITING_MAX);
 
@@ -77,7 +83,7 @@ final class BackupThreads implements AutoCloseable {
   @Override
   public void close() {
     all.forEach(ExecutorService::shutdownNow);
-    for (Executor pool : List.of(groups, rewrites)) {
+    for (Executor pool : List.of(groups, rewrites, evictions, forcedEvictions)) {
       TaskThread.end((ExecutorService) pool, "flotilla-backup");
     }
   }

@@ -11,6 +11,7 @@ import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.DamagedObject;
 import io.flotilla.proto.internal.v1.RunBackupTaskRequest;
@@ -52,6 +53,7 @@ public final class Backups implements AutoCloseable {
   private final BackupPeers peers;
   private final LedGroups groups;
   private final BackupChanges changes;
+  private final EvictedTopics evicted;
   private final ClusterTarget target;
   private final RestoreContext restoring;
   private final Restores restores;
@@ -71,6 +73,10 @@ public final class Backups implements AutoCloseable {
     this.peers = new BackupPeers(node, this::run);
     this.groups = new LedGroups(node, threads, uploads);
     this.changes = new BackupChanges(node, peers);
+    this.evicted = new EvictedTopics(node, peers);
+    node.partitions()
+        .blocks()
+        .loadFrom((id, segment, block) -> evicted.read(id, segment, block, this::reportDamage));
     this.target = new ClusterTarget(node, peers);
     NodeConfig config = node.config();
     this.restoring =
@@ -175,6 +181,12 @@ public final class Backups implements AutoCloseable {
   public CompletableFuture<ForeignPoints> accept(boolean validateOnly) {
     requireRunning();
     return blocking(() -> changes.accept(validateOnly, threads.readers));
+  }
+
+  /** Evicts a topic's listed segments without reading them back. Returns their bytes. */
+  public CompletableFuture<Long> evict(TopicInfo topic) {
+    requireRunning();
+    return evicted.force(topic);
   }
 
   /** Whether this cluster's backup runs. */
@@ -311,6 +323,11 @@ public final class Backups implements AutoCloseable {
           case COLLECT -> groups.collect(task.getCollect());
           case DAMAGED ->
               CompletableFuture.runAsync(() -> groups.damaged(task.getDamaged()), Runnable::run);
+          case FIND_EVICTED ->
+              CompletableFuture.runAsync(
+                  () -> evicted.find(task.getFindEvicted()), threads.collections);
+          case FORCE_EVICTION ->
+              groups.force(task.getForceEviction()).thenApply(response::setEvictedBytes);
           case IMPORTS ->
               target
                   .commitHere(task.getImports().getCommandsList())

@@ -11,6 +11,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.CollectGroup;
 import io.flotilla.proto.internal.v1.DamagedObject;
+import io.flotilla.proto.internal.v1.ForceEviction;
 import io.flotilla.proto.internal.v1.GroupSaved;
 import io.flotilla.proto.internal.v1.RoundStep;
 import io.flotilla.proto.state.v1.BackupState;
@@ -23,11 +24,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,6 +56,7 @@ final class LedGroups {
   private final SecureRandom random = new SecureRandom();
   private final Map<Long, Led> led = new ConcurrentHashMap<>();
   private final AtomicBoolean maintaining = new AtomicBoolean();
+  private final AtomicBoolean evicting = new AtomicBoolean();
 
   LedGroups(BackupNode node, BackupThreads threads, Uploads uploads) {
     this.node = node;
@@ -110,7 +114,14 @@ final class LedGroups {
               return backup.saveEvents(
                   step, () -> first.getAndSet(false) || node.time().nanos() - end < 0);
             })
-        .whenComplete((results, fault) -> startRewrites());
+        .whenComplete(
+            (results, fault) -> {
+              startSteps(
+                  threads.rewrites,
+                  maintaining,
+                  one -> locked(one, Duration.ZERO, GroupBackup::maintain, false));
+              startSteps(threads.evictions, evicting, one -> one.backup.evictions().step());
+            });
   }
 
   private CompletableFuture<List<GroupSaved>> each(
@@ -161,30 +172,37 @@ final class LedGroups {
         .build();
   }
 
-  private void startRewrites() {
-    if (maintaining.compareAndSet(false, true)) {
-      threads.rewrites.execute(
+  /** Runs steps of all groups in turn, while any has more to do. */
+  private void startSteps(Executor thread, AtomicBoolean running, Predicate<Led> step) {
+    if (running.compareAndSet(false, true)) {
+      thread.execute(
           () -> {
             try {
-              List<Led> busy = new ArrayList<>(led.values());
-              while (!busy.isEmpty()) {
-                busy.removeIf(one -> !rewrite(one));
-              }
+              List<Led> busy = new ArrayList<>();
+              long allNanos = node.time().nanos();
+              do { // A group that is always busy must not keep the others out.
+                if (node.time().nanos() - allNanos >= 0) {
+                  busy = new ArrayList<>(led.values());
+                  allNanos = node.time().nanos() + SEGMENTS_MAX.toNanos();
+                }
+                busy.removeIf(one -> !attempt(one, step));
+              } while (!busy.isEmpty());
             } finally {
-              maintaining.set(false);
+              running.set(false);
             }
           });
     }
   }
 
-  private boolean rewrite(Led one) {
+  private boolean attempt(Led one, Predicate<Led> step) {
     try {
-      return one.equals(led.get(one.log.raftGroup()))
-          && locked(one, Duration.ZERO, GroupBackup::maintain, false);
+      return one.equals(led.get(one.log.raftGroup())) && step.test(one);
     } catch (RuntimeException e) {
       // The rounds report faults of the bucket and of the Raft group.
       LOG.debug(
-          "rewrite failed; retrying raftGroup={}", one.log.raftGroup(), BackupPeers.rejection(e));
+          "rewrite or eviction failed; retrying raftGroup={}",
+          one.log.raftGroup(),
+          BackupPeers.rejection(e));
       return false;
     }
   }
@@ -197,6 +215,16 @@ final class LedGroups {
               .run(task.getOldest(), one.log, one.backup.lost());
         },
         threads.collections);
+  }
+
+  CompletableFuture<Long> force(ForceEviction task) {
+    return CompletableFuture.supplyAsync(
+        () ->
+            of(node.image().backup().getRun(), task.getRaftGroup())
+                .backup
+                .evictions()
+                .force(task.getTopicId()),
+        threads.forcedEvictions);
   }
 
   void damaged(DamagedObject object) {

@@ -222,7 +222,14 @@ final class RunningBackup implements AutoCloseable {
             .filter(one -> one.getError() != ErrorReason.ERROR_REASON_UNSPECIFIED)
             .toList();
     FlotillaException fault = fault(result);
-    String problem = fault == null ? "" : String.valueOf(fault.getMessage());
+    String problem =
+        fault != null
+            ? String.valueOf(fault.getMessage())
+            : result.results().stream()
+                .map(GroupSaved::getEvictionProblem)
+                .filter(why -> !why.isEmpty())
+                .findFirst()
+                .orElse("");
     if (!closed && problem.isEmpty() != before.problem().isEmpty()) {
       LOG.warn(
           problem.isEmpty() ? "the backup works again{}" : "the backup fails; retrying: {}",

@@ -72,6 +72,7 @@ final class ClientServices {
             unary(BackupServiceGrpc.getListBackupsMethod(), broker.backup()::listBackups),
             stream(BackupServiceGrpc.getVerifyBackupMethod(), broker.backup()::verifyBackup),
             unary(BackupServiceGrpc.getAcceptBackupMethod(), broker.backup()::acceptBackup),
+            unary(BackupServiceGrpc.getEvictTopicMethod(), broker.backup()::evictTopic),
             unary(BackupServiceGrpc.getRestoreTopicMethod(), broker.backup()::restoreTopic),
             unary(BackupServiceGrpc.getRestoreClusterMethod(), broker.backup()::restoreCluster),
             unary(BackupServiceGrpc.getListRestoresMethod(), broker.backup()::listRestores),

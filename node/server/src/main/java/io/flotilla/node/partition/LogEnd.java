@@ -8,7 +8,7 @@ import io.flotilla.node.model.PartitionId;
  *
  * @param nextOffset the offset after the last event
  * @param newestEventMs when the last event was appended, in milliseconds since 1970; 0 = no event
- * @param storedBytes size of the stored batches
+ * @param storedBytes size of the batches on this node
  * @param appendedBytes size of all batches that were ever appended
  */
 public record LogEnd(
@@ -24,7 +24,7 @@ public record LogEnd(
         id,
         state.getNextOffset(),
         state.getLastAppendTimeUnixMs(),
-        state.getStoredBytes(),
+        state.getStoredBytes() - state.getEvictedBytes(),
         state.getAppendedBytes());
   }
 }

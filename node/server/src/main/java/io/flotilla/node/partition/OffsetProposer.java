@@ -2,6 +2,8 @@ package io.flotilla.node.partition;
 
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.core.log.ArrivalTime;
+import io.flotilla.node.core.log.EvictedPart;
+import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.OffsetRows;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Owners;
@@ -9,6 +11,7 @@ import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetState;
+import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.types.v1.StoredBatch;
 import io.flotilla.task.Slots;
 import java.time.Duration;
@@ -139,18 +142,27 @@ public final class OffsetProposer {
    */
   public record Waiting(long offset, long appendMs) {}
 
-  /** The next event at or after an offset. Reads one or two batches. */
+  /** The next event at or after an offset. Reads one or two batches, but never the bucket. */
   public Waiting waitingFrom(long offset) {
     // A Kafka client may commit beyond the end.
     long from = Math.max(Math.min(offset, partition.highWatermark()), partition.logStartOffset());
     while (true) {
-      ReadResult read = partition.read(from, 1);
+      PartitionState state = partition.state();
+      if (EvictedPart.contains(state, from)) {
+        long near = new LogReader(view, partition.id()).evicted().appendTimeNear(from, state);
+        return new Waiting(from, ArrivalTime.ofEvent(state, from, near));
+      }
+      ReadResult read;
+      try {
+        read = partition.read(from, 1, "");
+      } catch (NotLoaded evictedMeanwhile) {
+        continue;
+      }
       for (StoredBatch batch : read.batches()) {
         int first = BatchOffsets.indexOf(batch, from);
         if (first < batch.getBatch().getEventCount()) {
           long found = BatchOffsets.of(batch, first);
-          return new Waiting(
-              found, ArrivalTime.ofEvent(partition.state(), found, batch.getAppendTimeUnixMs()));
+          return new Waiting(found, ArrivalTime.ofEvent(state, found, batch.getAppendTimeUnixMs()));
         }
       }
       from = read.nextOffset();

@@ -2,10 +2,10 @@ package io.flotilla.node.partition;
 
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
+import io.flotilla.node.core.log.EvictedPart;
 import io.flotilla.node.core.log.Histories;
 import io.flotilla.node.core.log.LogDigest;
 import io.flotilla.node.core.log.LogReader;
-import io.flotilla.node.core.log.TimeHit;
 import io.flotilla.node.metrics.TopicTraffic;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.HeapCharge;
@@ -23,11 +23,12 @@ import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,9 +52,12 @@ public final class Partition {
   private final TailCache.Tail tail;
   private final TopicTraffic traffic;
   private final RestoreGate gate;
+
+  private final BlockCache blocks;
   private final PartitionCleanup cleanup;
   private final LeaderCompression compression = new LeaderCompression();
-  final AtomicReference<@Nullable PartitionState> sized = new AtomicReference<>(); // for status()
+  final AtomicReference<PartitionState> sized =
+      new AtomicReference<>(PartitionState.getDefaultInstance()); // set by PartitionSet
 
   Partition(
       PartitionId id,
@@ -65,7 +69,10 @@ public final class Partition {
       LongAdder corruptReads,
       TailCache.Tail tail,
       TopicTraffic traffic,
-      RestoreGate gate) {
+      RestoreGate gate,
+      BlockCache blocks) {
+
+    this.blocks = blocks;
     this.id = id;
     this.gate = gate;
     this.traffic = traffic;
@@ -216,15 +223,18 @@ public final class Partition {
   /**
    * Reads about maxBytes of batches from an offset: at least one, but none at or beyond the high
    * watermark. Blocks only on disk I/O. Fails with OFFSET_OUT_OF_RANGE below the log start.
+   *
+   * @param user whose share of the cache evicted events take
+   * @throws NotLoaded if the events must first come from the bucket
    */
-  public ReadResult read(long offset, int maxBytes) {
+  public ReadResult read(long offset, int maxBytes, String user) {
     gate.requireReadable();
     long end = highWatermark.value();
     long start = highWatermark.logStartOffset();
     if (offset < start) {
       throw histories().outOfRange(offset, start, end);
     }
-    List<StoredBatch> batches = offset >= end ? List.of() : stored(offset, end, maxBytes);
+    List<StoredBatch> batches = offset >= end ? List.of() : stored(offset, end, maxBytes, user);
     if (offset < end && (batches.isEmpty() || batches.get(0).getBaseOffset() > offset)) {
       // The events were removed by compaction, or trimmed after the log start was read above.
       long kept = reader.state().getLogStartOffset();
@@ -232,9 +242,7 @@ public final class Partition {
         throw histories().outOfRange(offset, kept, end);
       }
     }
-    if (closed()) { // Its rows may have been deleted, so an empty result could be wrong.
-      throw FlotillaException.notLeader("partition " + id + " is no longer on this node", null);
-    }
+    requireOpen();
     int last = batches.size() - 1;
     long next = last < 0 ? Math.max(offset, end) : BatchOffsets.next(batches.get(last));
     if (next >= end) {
@@ -243,13 +251,20 @@ public final class Partition {
     return new ReadResult(batches, next, end, start);
   }
 
-  private List<StoredBatch> stored(long offset, long end, int maxBytes) {
+  /** After a read: the rows may have been deleted, so an empty result could be wrong. */
+  void requireOpen() {
+    if (closed()) {
+      throw FlotillaException.notLeader("partition " + id + " is no longer on this node", null);
+    }
+  }
+
+  private List<StoredBatch> stored(long offset, long end, int maxBytes, String user) {
     List<StoredBatch> newest = tail.read(offset, end, maxBytes);
     if (!newest.isEmpty()) {
       return newest;
     }
     try {
-      return reader.read(offset, end, maxBytes);
+      return new EvictedReader(reader, blocks, user, false).batches(offset, end, maxBytes);
     } catch (FlotillaException e) {
       if (e.reason() == ErrorReason.ERROR_REASON_CORRUPT_DATA) {
         foundCorrupt();
@@ -271,7 +286,7 @@ public final class Partition {
 
   /**
    * Reads a range of this replica, checks each batch, and returns a digest. Blocks on disk I/O. The
-   * range is capped at the high watermark. Fails with OFFSET_OUT_OF_RANGE below the log start.
+   * range is capped at the high watermark. Fails with OFFSET_OUT_OF_RANGE below the local start.
    */
   public LogDigest digest(long from, long to, long maxBytes, HeapCharge heap) {
     long end = highWatermark.value();
@@ -285,6 +300,11 @@ public final class Partition {
   /** A consistent snapshot of this replica's stored state. */
   public PartitionState state() {
     return reader.state();
+  }
+
+  /** Whether the event at an offset is only in the bucket. */
+  public boolean isEvicted(long offset) {
+    return EvictedPart.contains(sized.get(), offset);
   }
 
   public Histories histories() {
@@ -318,14 +338,10 @@ public final class Partition {
             });
   }
 
-  /** The earliest event whose timestamp is not before the given one; null when there is none. */
-  public @Nullable TimeHit firstAtOrAfter(long timestampMs, HeapCharge heap) {
-    return reader.firstAtOrAfter(timestampMs, highWatermark.value(), limits, heap);
-  }
-
-  /** The end of the log as it was at a time, given its current end. */
-  public long endAt(long timeMs, long end) {
-    return reader.endAt(timeMs, end);
+  /** Searches by time for a call, which has an executor and ends after some milliseconds. */
+  public TimeLookups lookups(String user, Executor executor, LongSupplier leftMs) {
+    return new TimeLookups(
+        this, new EvictedReader(reader, blocks, user, true), limits, executor, leftMs);
   }
 
   /** Whether this replica is being rebuilt and is not yet a member of its Raft group. */
@@ -340,8 +356,8 @@ public final class Partition {
 
   public ReplicaStatus status() {
     RaftGroupStatus group = replica.status();
-    PartitionState sizes =
-        Objects.requireNonNullElse(sized.get(), PartitionState.getDefaultInstance());
+    PartitionState sizes = sized.get();
+
     boolean damaged = quarantined() && group.role() != RaftGroupStatus.Role.LEADER;
     return new ReplicaStatus(
         id,
@@ -350,7 +366,8 @@ public final class Partition {
         logStartOffset(),
         highWatermark(),
         group.appliedIndex(),
-        sizes.getStoredBytes());
+        sizes.getStoredBytes() - sizes.getEvictedBytes(),
+        sizes.getEvictedBytes());
   }
 
   public GroupCommitter committer() {

@@ -11,7 +11,6 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.metrics.TrafficMeters;
-import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.raft.RaftHost;
@@ -33,6 +32,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +61,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
   private final Supplier<MetadataImage> wanted;
   private final Slots nodeInFlight;
   private final TailCache tails;
+  private final BlockCache blocks;
   private final Map<PartitionId, Partition> open = new ConcurrentHashMap<>();
   private final RaftGroupExports exports;
   private final LongAdder corruptReads = new LongAdder();
@@ -99,9 +100,12 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     this.wanted = wanted;
     this.exports = new RaftGroupExports(raft, store, wanted);
     this.tails = new TailCache(config.tailCacheBytes(), time);
+    this.blocks = BlockCache.forHeap(time);
     this.nodeInFlight = new Slots(config.nodeInFlightBytesMax());
     this.pumps = GroupCommitters.newThreads();
-    this.committers = new GroupCommitters(raftConfig, time, pumps, this::rejection, () -> traffic);
+    this.committers =
+        new GroupCommitters(
+            raftConfig, time, pumps, group -> DiskRefusal.of(group, disks, wanted), () -> traffic);
     this.dropped = new DroppedPartitions(raft, store, committers);
     this.hosted = new HostedRaftGroups(raft);
   }
@@ -146,6 +150,11 @@ public final class PartitionSet implements LogListener, AutoCloseable {
   /** Whether the local replica must not serve, because its group may have moved away. */
   public boolean mayHaveLeft(RaftGroupInfo group) {
     return hosted.mayHaveLeft(group, knowsAll.getAsBoolean() || wanted.get().nodes().size() == 1);
+  }
+
+  /** The cache through which evicted events are read. */
+  public BlockCache blocks() {
+    return blocks;
   }
 
   /** The exports through which other nodes copy this node's Raft groups. */
@@ -228,26 +237,17 @@ public final class PartitionSet implements LogListener, AutoCloseable {
 
   @Override
   public void appended(PartitionId id, List<byte[]> rows) {
-    Partition partition = open.get(id);
-    if (partition != null) {
-      partition.appended(rows);
-    }
+    ifOpen(id, partition -> partition.appended(rows));
   }
 
   @Override
   public void compacted(PartitionId id) {
-    Partition partition = open.get(id);
-    if (partition != null) {
-      partition.compacted();
-    }
+    ifOpen(id, partition -> partition.compacted());
   }
 
   @Override
   public void resized(PartitionId id, PartitionState state) {
-    Partition partition = open.get(id);
-    if (partition != null) {
-      partition.sized.set(state);
-    }
+    ifOpen(id, partition -> partition.sized.set(state));
   }
 
   @Override
@@ -262,9 +262,13 @@ public final class PartitionSet implements LogListener, AutoCloseable {
 
   @Override
   public void advanced(PartitionId id, long logStartOffset, long highWatermark) {
+    ifOpen(id, partition -> partition.advanced(logStartOffset, highWatermark));
+  }
+
+  private void ifOpen(PartitionId id, Consumer<Partition> action) {
     Partition partition = open.get(id);
     if (partition != null) {
-      partition.advanced(logStartOffset, highWatermark);
+      action.accept(partition);
     }
   }
 
@@ -363,12 +367,13 @@ public final class PartitionSet implements LogListener, AutoCloseable {
               corruptReads,
               tails.of(id),
               traffic.topic(id.topicId()),
-              new RestoreGate(id.topicId(), wanted));
+              new RestoreGate(id.topicId(), wanted),
+              blocks);
       open.put(id, partition);
       // Entries applied between reading the state and registering the partition were not announced.
       PartitionState state = partition.state();
       partition.advanced(state.getLogStartOffset(), state.getNextOffset());
-      partition.sized.compareAndSet(null, state);
+      partition.sized.compareAndSet(PartitionState.getDefaultInstance(), state);
       if (dropped.contains(id)) { // Its topic was deleted; the local metadata is behind.
         dropped(id);
       }
@@ -376,15 +381,6 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     if (open.size() > openBefore) {
       LOG.info("partitions opened raftGroup={} opened={}", group.group(), open.size() - openBefore);
     }
-  }
-
-  /** Why appends to the group are rejected: one of its replicas has a full disk. */
-  private @Nullable FlotillaException rejection(long group) {
-    if (disks.isEmpty()) {
-      return null;
-    }
-    RaftGroupInfo now = wanted.get().groups().get(group);
-    return now == null ? null : disks.rejection(now.nodeIds());
   }
 
   /** Closes all partitions. Their readers are notified and their appends fail. */
@@ -396,5 +392,6 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     pumps.shutdown();
     TaskThread.end(pumps, "flotilla-propose");
     exports.close();
+    blocks.close();
   }
 }

@@ -9,7 +9,8 @@ import io.flotilla.node.model.PartitionId;
  * @param logStartOffset the first offset kept
  * @param highWatermark the first offset not yet readable here
  * @param appliedIndex the Raft index its group has applied
- * @param storedBytes the size of the stored batches
+ * @param storedBytes the size of the batches on this node
+ * @param evictedBytes the size of those that are only in the bucket
  */
 public record ReplicaStatus(
     PartitionId partition,
@@ -18,4 +19,5 @@ public record ReplicaStatus(
     long logStartOffset,
     long highWatermark,
     long appliedIndex,
-    long storedBytes) {}
+    long storedBytes,
+    long evictedBytes) {}

@@ -35,8 +35,8 @@ class PartitionSetTest extends PartitionSetFixture {
     assertThat(orders.append(batch("a"), "")).succeedsWithin(SOON);
 
     assertThat(signalled.await(10, TimeUnit.SECONDS)).isTrue();
-    assertThat(orders.read(0, 1).batches()).hasSize(1);
-    assertThat(orders.read(0, 1).nextOffset()).isEqualTo(1);
+    assertThat(orders.read(0, 1, "").batches()).hasSize(1);
+    assertThat(orders.read(0, 1, "").nextOffset()).isEqualTo(1);
     assertThat(orders.end()).succeedsWithin(SOON).isEqualTo(1L);
   }
 
@@ -165,7 +165,7 @@ class PartitionSetTest extends PartitionSetFixture {
 
     image = sharing(2, 1, 2); // The view of a node whose metadata has not caught up.
     restart();
-    assertThat(led(other).read(0, 1).nextOffset()).isEqualTo(1);
+    assertThat(led(other).read(0, 1, "").nextOffset()).isEqualTo(1);
     publishMetadata(sharing(3, 2));
     await().atMost(SOON).until(() -> partitions.get(ORDERS) == null);
     assertThat(CarriedPartitions.all(store).get(1000L)).containsExactly(other);
@@ -209,6 +209,6 @@ class PartitionSetTest extends PartitionSetFixture {
     await().atMost(SOON).until(() -> raft.replica(1000) != null);
     publishMetadata(topic(true));
 
-    assertThat(led().read(0, 1).batches()).hasSize(1);
+    assertThat(led().read(0, 1, "").batches()).hasSize(1);
   }
 }

@@ -133,7 +133,7 @@ class RebuildTest {
 
     assertThat(cluster.chunksSent.get()).isPositive();
     assertEqual();
-    assertThat(open.read(0, 1 << 20).batches()).isNotEmpty();
+    assertThat(open.read(0, 1 << 20, "").batches()).isNotEmpty();
   }
 
   @Test

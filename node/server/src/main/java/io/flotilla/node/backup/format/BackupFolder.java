@@ -9,6 +9,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.BackupMarker;
 import io.flotilla.proto.state.v1.Catalog;
 import io.flotilla.proto.state.v1.Point;
+import io.flotilla.proto.state.v1.Segment;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -74,13 +75,18 @@ public record BackupFolder(Bucket bucket, String clusterId) {
     }
   }
 
+  /** The size of a segment's object. */
+  public static long objectBytes(Segment segment) {
+    return segment.getBytes() + Integer.BYTES;
+  }
+
   /** Whether its marker is there. */
   public boolean exists() {
     return bucket.get(path(ObjectNames.MARKER)) != null;
   }
 
   /** A file system that is not mounted would take writes, and seem to have lost all objects. */
-  private void requireMounted() {
+  void requireMounted() {
     if (bucket.isFolder() && !exists()) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE,
@@ -110,13 +116,29 @@ public record BackupFolder(Bucket bucket, String clusterId) {
 
   /** Reads an object, and verifies its checksum. The message shares the object's bytes. */
   public <M> M read(String name, Parser<M> parser) {
+    return parse(name, message(name), parser, true);
+  }
+
+  /** Reads an object's serialized message, and verifies its checksum. */
+  ByteString message(String name) {
     ByteString object = present(name, bucket.get(path(name)));
     ByteString message = object.substring(0, Math.max(0, object.size() - Integer.BYTES));
     ByteString expected = withChecksum(name, message).substring(message.size());
     if (!expected.equals(object.substring(message.size()))) {
       throw damaged(name, "fails its checksum");
     }
-    return parse(name, message, parser);
+    return message;
+  }
+
+  /**
+   * Reads a range of an object. The message is a copy, so a part of it holds only its own bytes.
+   */
+  <M> M read(String name, long from, int length, int crc, Parser<M> parser) {
+    ByteString range = present(name, bucket.get(path(name), from, length));
+    if (range.size() != length || crc(range) != crc) {
+      throw damaged(name, "fails its checksum");
+    }
+    return parse(name, range, parser, false);
   }
 
   private ByteString present(String name, @Nullable ByteString object) {
@@ -127,9 +149,9 @@ public record BackupFolder(Bucket bucket, String clusterId) {
     return object;
   }
 
-  private <M> M parse(String name, ByteString message, Parser<M> parser) {
+  private <M> M parse(String name, ByteString message, Parser<M> parser, boolean shares) {
     CodedInputStream in = message.newCodedInput();
-    in.enableAliasing(true);
+    in.enableAliasing(shares);
     try {
       return parser.parseFrom(in);
     } catch (InvalidProtocolBufferException e) {

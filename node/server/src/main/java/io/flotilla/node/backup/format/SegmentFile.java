@@ -6,6 +6,7 @@ import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.SavedBatches;
 import io.flotilla.proto.state.v1.Segment;
+import io.flotilla.proto.state.v1.SegmentBlock;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
 
@@ -88,6 +89,45 @@ public final class SegmentFile {
       BackupFolder folder, long raftGroup, PartitionId partition, Segment segment) {
     String name = ObjectNames.segment(raftGroup, partition, segment);
     return folder.read(name, SavedBatches.parser()).getBatchesList();
+  }
+
+  /** Reads the batches of one block, with one request. */
+  public static List<StoredBatch> block(
+      BackupFolder folder, long raftGroup, PartitionId partition, Segment segment, int index) {
+    long from =
+        segment.getBlocksList().stream().limit(index).mapToLong(SegmentBlock::getBytes).sum();
+    SegmentBlock block = segment.getBlocks(index);
+    String name = ObjectNames.segment(raftGroup, partition, segment);
+    return folder
+        .read(name, from, block.getBytes(), block.getCrc32C(), SavedBatches.parser())
+        .getBatchesList();
+  }
+
+  /** Reads a segment back. Throws unless a restore could read it, and a reader each block. */
+  public static void verify(
+      BackupFolder folder, long raftGroup, PartitionId partition, Segment segment) {
+    String name = ObjectNames.segment(raftGroup, partition, segment);
+    ByteString content = folder.message(name);
+    boolean intact = content.size() == segment.getBytes();
+    int from = 0;
+    for (SegmentBlock block : segment.getBlocksList()) {
+      int to = from + block.getBytes();
+      intact = intact && BackupFolder.crc(content.substring(from, to)) == block.getCrc32C();
+      from = to;
+    }
+    if (!intact) {
+      throw folder.damaged(name, "is not what was uploaded");
+    }
+    folder.requireMounted();
+  }
+
+  /** A copy of a segment's batches, without those that end at or before an offset. */
+  public static SegmentFile rest(
+      Segment segment, List<StoredBatch> batches, long from, int blockBytes) {
+    SegmentFile file = new SegmentFile(from, blockBytes);
+    batches.stream().filter(batch -> BatchOffsets.next(batch) > from).forEach(file::add);
+    file.segment.setEndOffset(segment.getEndOffset()).setEvictedBytes(segment.getEvictedBytes());
+    return file;
   }
 
   /** A range of offsets in words. The end is exclusive. */

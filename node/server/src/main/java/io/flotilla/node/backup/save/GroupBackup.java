@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -43,12 +44,13 @@ public final class GroupBackup {
   private final LostSegments lost = new LostSegments();
   private final SortedMap<PartitionId, PartitionBackup> partitions = new TreeMap<>();
   private final Rewrites rewrites;
+  private final Evictions evictions;
 
   /** For each partition, the offset below which all events were uploaded or counted as missed. */
   private final Map<PartitionId, Long> accounted = new HashMap<>();
 
   /** They outlast a cycle, which may have only one round. */
-  private final Map<PartitionId, Long> publishedEnds = new HashMap<>();
+  private final Map<PartitionId, Long> publishedEnds = new ConcurrentHashMap<>();
 
   private @Nullable ManifestWriter manifests; // Null = the next round begins a cycle.
   private long round;
@@ -58,12 +60,19 @@ public final class GroupBackup {
     this.context = context;
     this.raftGroup = raftGroup;
     this.log = log;
-    this.rewrites = new Rewrites(context, log, lost);
+    this.rewrites = new Rewrites(context, raftGroup, log, lost);
+    this.evictions =
+        new Evictions(context, raftGroup, log, lost, id -> publishedEnds.getOrDefault(id, 0L));
   }
 
   /** The segments that must be uploaded again. Any thread may use it. */
   public LostSegments lost() {
     return lost;
+  }
+
+  /** Evicts what points have named. Any thread may use it, also during a round. */
+  public Evictions evictions() {
+    return evictions;
   }
 
   private List<PartitionId> backedUp(MetadataImage image) {
@@ -83,6 +92,10 @@ public final class GroupBackup {
           commit(List.of());
           MetadataImage image = log.image();
           List<PartitionId> ids = backedUp(image);
+          RaftGroupInfo group = image.group(raftGroup);
+          if (rounds == 0 && group != null && group.recoveries() != published.getRecoveries()) {
+            evictions.doubted = true; // The collector may have deleted what an old replica lists.
+          }
           ManifestWriter writer = continueCycle(step, published.getManifest(), ids, image);
           writer.begin();
           each(ids, writer).forEach(PartitionBackup::noteOffsets);
@@ -108,6 +121,9 @@ public final class GroupBackup {
         BackupProgress progress = new LogReader(snapshot, id).state().getBackup();
         if (progress.getRun() == context.run()) {
           number = Math.max(number, progress.getCycle().getNumber());
+        } else if (progress.getRun() < context.run()
+            && new LogReader(snapshot, id).state().getLocalStartOffset() > 0) {
+          evictions.doubted = true; // Nobody has looked after the folder since the last run.
         }
         PartitionBackup known = partitions.get(id);
         over |=
@@ -266,6 +282,7 @@ public final class GroupBackup {
       saved.setError(why.reason()).setMessage(String.valueOf(why.getMessage()));
     }
     return saved
+        .setEvictionProblem(evictions.problem())
         .addAllLostSegments(lost.describe(raftGroup, context.folder(), log.image()))
         .build();
   }

@@ -35,7 +35,7 @@ public record GroupCollector(BackupFolder folder, Executor readers) {
     if (group == null) {
       return;
     }
-    Set<String> listed = findLost(group, log, lost);
+    Set<String> listed = findLost(folder, group, log, lost);
     // After a forced recovery, later points may list segments that the oldest one had dropped.
     if (group.recoveries() == oldest.getRecoveries()) {
       delete(oldest, listed);
@@ -43,7 +43,8 @@ public record GroupCollector(BackupFolder folder, Executor readers) {
   }
 
   /** Reports the segments that the log lists and the bucket lacks. Returns the names of all. */
-  public Set<String> findLost(RaftGroupInfo group, LeaderLog log, LostSegments lost) {
+  public static Set<String> findLost(
+      BackupFolder folder, RaftGroupInfo group, LeaderLog log, LostSegments lost) {
     Set<String> listed = new HashSet<>();
     visit(group, log, (id, one) -> listed.add(ObjectNames.segment(group.group(), id, one)));
     log.commit(List.of()); // The rows were those of the leader, and not of a replica that left.

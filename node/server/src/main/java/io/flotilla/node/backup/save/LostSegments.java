@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * The listed segments of a Raft group that were found missing or damaged. Its leader uploads them
- * again. A new leader learns of them from the next check. Thread-safe.
+ * again, unless they are evicted. A new leader learns of them from the next check. Thread-safe.
  */
 public final class LostSegments {
 
@@ -50,6 +50,17 @@ public final class LostSegments {
 
   synchronized List<Lost> all() {
     return List.copyOf(byRandom.values());
+  }
+
+  synchronized boolean contains(Segment segment) {
+    return byRandom.containsKey(segment.getRandom());
+  }
+
+  synchronized void moveLast(Segment segment) {
+    Lost known = byRandom.remove(segment.getRandom());
+    if (known != null) {
+      byRandom.put(segment.getRandom(), known);
+    }
   }
 
   synchronized void remove(Segment segment) {

@@ -11,6 +11,7 @@ import io.flotilla.node.core.log.Histories;
 import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.OffsetRows;
+import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Snapshot;
@@ -194,8 +195,12 @@ final class PartitionBackup {
     return read.file().end();
   }
 
+  /** An eviction may come at any time, and the log would then reject the longer segment. */
   private boolean mayExtend(Segment last, PartitionState state) {
-    return last.getBytes() < limits.blockBytes()
+    TopicInfo topic = log.image().topic(id.topicId());
+    return (topic == null || !topic.evicts())
+        && last.getEndOffset() > state.getLocalStartOffset()
+        && last.getBytes() < limits.blockBytes()
         && last.getRemovedEvents() == state.getCompaction().getRemovedEvents();
   }
 

@@ -2,17 +2,22 @@ package io.flotilla.node.backup.save;
 
 import static java.util.Objects.requireNonNull;
 
+import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.SegmentFile;
+import io.flotilla.node.core.log.EvictedPart;
 import io.flotilla.node.core.log.LogReader;
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.Segment;
+import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +36,7 @@ final class Rewrites {
   private static final long CHECK_MS_MAX = 60_000;
 
   private final SaveContext context;
+  private final long raftGroup;
   private final LeaderLog log;
   private final LostSegments lost;
 
@@ -42,7 +48,8 @@ final class Rewrites {
 
   private long checkedNanos;
 
-  Rewrites(SaveContext context, LeaderLog log, LostSegments lost) {
+  Rewrites(SaveContext context, long raftGroup, LeaderLog log, LostSegments lost) {
+    this.raftGroup = raftGroup;
     this.context = context;
     this.log = log;
     this.lost = lost;
@@ -67,6 +74,11 @@ final class Rewrites {
         partition == null || !partition.read((reader, state) -> isListed(reader, next.segment()));
     if (gone) {
       lost.remove(next.segment());
+    } else if (requireNonNull(partition)
+        .read((reader, state) -> EvictedPart.contains(state, next.segment().getEndOffset() - 1))) {
+      unwanted.remove(); // After a fault, the next scan finds it again.
+      shortenEvicted(next.segment(), partition, segments);
+      return !unwanted.isEmpty();
     } else if (replaceTowards(next.segment(), requireNonNull(partition), segments)) {
       return true;
     }
@@ -140,7 +152,8 @@ final class Rewrites {
     Segment first = scan ? reader.segments().at(state.getLogStartOffset()) : null;
     return first != null
             && ageMs(first) > SaveLimits.periodMs(keepMs) / 2
-            && first.getFirstOffset() < reader.firstKept()
+            && first.getFirstOffset()
+                < (state.getLocalStartOffset() > 0 ? state.getLogStartOffset() : reader.firstKept())
         ? first
         : null;
   }
@@ -149,6 +162,35 @@ final class Rewrites {
   private long ageMs(Segment segment) {
     long ageMs = context.time().unixMs() - segment.getCreatedUnixMs();
     return ageMs < 0 ? Long.MAX_VALUE : ageMs;
+  }
+
+  /** Rewrites an evicted segment from the bucket, if that removes trimmed batches. */
+  private void shortenEvicted(Segment old, PartitionBackup partition, SegmentWriter segments) {
+    PartitionState state = partition.read((reader, now) -> now);
+    long start = state.getLogStartOffset();
+    if (lost.contains(old) || old.getFirstOffset() >= start || old.getEndOffset() <= start) {
+      return;
+    }
+    List<StoredBatch> batches;
+    try {
+      Future<List<StoredBatch>> read =
+          context
+              .uploads()
+              .startReading(
+                  context.folder(),
+                  () -> SegmentFile.read(context.folder(), raftGroup, partition.id, old));
+      batches = context.uploads().awaitRead(read, context.folder());
+    } catch (FlotillaException why) {
+      if (BackupFolder.isDamage(why)) {
+        lost.add(partition.id, old);
+      }
+      throw why;
+    }
+    SegmentFile file = SegmentFile.rest(old, batches, start, context.limits().blockBytes());
+    if (file.content().size() < old.getBytes()) {
+      partition.replacing(old.getEndOffset());
+      segments.replaceEvicted(partition.id, file, state);
+    }
   }
 
   private static boolean isStale(Segment segment, PartitionState state) {

@@ -50,13 +50,7 @@ final class SegmentWriter {
    * @param state the log's state in the snapshot from which the batches were read
    */
   void add(PartitionId partition, SegmentFile file, PartitionState state) {
-    Segment segment =
-        file.describe()
-            .setCycle(cycle)
-            .setRandom(context.random().getAsLong())
-            .setRemovedEvents(state.getCompaction().getRemovedEvents())
-            .setCreatedUnixMs(context.time().unixMs())
-            .build();
+    Segment segment = describe(file, state);
     String name = ObjectNames.segment(raftGroup, partition, segment);
     pending.add(
         new Pending(
@@ -68,6 +62,33 @@ final class SegmentWriter {
     if (uploaded.size() >= COMMIT_COUNT) {
       commitUploaded();
     }
+  }
+
+  /** Replaces an evicted segment. That is the only copy, so its replacement is read back first. */
+  void replaceEvicted(PartitionId partition, SegmentFile file, PartitionState state) {
+    Segment segment = describe(file, state);
+    Uploads uploads = context.uploads();
+    uploads.put(
+        context.folder(), ObjectNames.segment(raftGroup, partition, segment), file.content());
+    uploads.awaitRead(
+        uploads.readBack(context.folder(), raftGroup, partition, segment), context.folder());
+    commit.accept(List.of(command(partition, segment)));
+  }
+
+  private Segment describe(SegmentFile file, PartitionState state) {
+    return file.describe()
+        .setCycle(cycle)
+        .setRandom(context.random().getAsLong())
+        .setRemovedEvents(state.getCompaction().getRemovedEvents())
+        .setCreatedUnixMs(context.time().unixMs())
+        .build();
+  }
+
+  private static PartitionCommand command(PartitionId partition, Segment segment) {
+    return PartitionCommand.newBuilder()
+        .setPartitionId(partition.toLong())
+        .setAddSegment(segment)
+        .build();
   }
 
   /** Waits for all uploads, and commits them. */
@@ -86,11 +107,7 @@ final class SegmentWriter {
       commitUploaded(); // With a bucket that often fails, the backup still advances.
       throw fault;
     }
-    uploaded.add(
-        PartitionCommand.newBuilder()
-            .setPartitionId(first.partition().toLong())
-            .setAddSegment(first.segment())
-            .build());
+    uploaded.add(command(first.partition(), first.segment()));
   }
 
   private void commitUploaded() {

@@ -2,12 +2,18 @@ package io.flotilla.node.backup.save;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.node.backup.format.BackupFolder;
+import io.flotilla.node.backup.format.SegmentFile;
 import io.flotilla.node.backup.format.Waiting;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.state.v1.Segment;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -19,11 +25,15 @@ public final class Uploads {
   /** The most uploads at a time. The executor needs as many threads. */
   public static final int COUNT_MAX = 16;
 
+  /** The most segments that are read back at a time. */
+  static final int READS_MAX = 3;
+
   private final Executor threads;
   private final SaveLimits limits;
   private final Consumer<BackupFolder> check;
   private final int bytesMax;
   private final Semaphore room;
+  private final Semaphore reads = new Semaphore(READS_MAX, true);
   private final LongAdder objects = new LongAdder();
   private final LongAdder bytes = new LongAdder();
 
@@ -49,15 +59,7 @@ public final class Uploads {
   /** Waits for room, and starts an upload. A failed upload never cleans up. */
   Future<Void> start(BackupFolder folder, String name, ByteString message) {
     int cost = Math.min(bytesMax, Math.max(message.size(), bytesMax / COUNT_MAX));
-    try {
-      if (!room.tryAcquire(cost, limits.uploadWait().toNanos(), TimeUnit.NANOSECONDS)) {
-        throw new FlotillaException(
-            ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE,
-            "earlier uploads to " + folder.url("") + " have not ended");
-      }
-    } catch (InterruptedException e) {
-      throw Waiting.interrupted();
-    }
+    take(room, cost, "earlier uploads to " + folder.url(""));
     return CompletableFuture.runAsync(
         () -> {
           try {
@@ -78,6 +80,52 @@ public final class Uploads {
         limits.uploadWait(),
         ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE,
         "an upload to " + folder.url(""));
+  }
+
+  /** Starts a request that reads a whole segment. Such requests never take all threads. */
+  <T> Future<T> startReading(BackupFolder folder, Callable<T> request) {
+    take(reads, 1, "earlier reads of " + folder.url(""));
+    FutureTask<T> task = new FutureTask<>(request);
+    threads.execute(
+        () -> {
+          try {
+            task.run();
+          } finally {
+            reads.release();
+          }
+        });
+    return task;
+  }
+
+  /** Starts to check that the bucket has a segment as it was uploaded. */
+  Future<?> readBack(BackupFolder folder, long raftGroup, PartitionId partition, Segment segment) {
+    return startReading(
+        folder,
+        Executors.callable(() -> SegmentFile.verify(folder, raftGroup, partition, segment)));
+  }
+
+  /** Waits for a read. Interrupts one that takes too long. */
+  <T> T awaitRead(Future<T> read, BackupFolder folder) {
+    try {
+      return Waiting.result(
+          read,
+          limits.uploadWait(),
+          ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE,
+          "a read of " + folder.url(""));
+    } finally {
+      read.cancel(true);
+    }
+  }
+
+  private void take(Semaphore permits, int count, String others) {
+    try {
+      if (!permits.tryAcquire(count, limits.uploadWait().toNanos(), TimeUnit.NANOSECONDS)) {
+        throw new FlotillaException(
+            ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE, others + " have not ended");
+      }
+    } catch (InterruptedException e) {
+      throw Waiting.interrupted();
+    }
   }
 
   /** Uploads an object, and waits for it. */

@@ -39,6 +39,7 @@ import io.flotilla.proto.v1.DescribeGroupRequest;
 import io.flotilla.proto.v1.DescribeSecurityRequest;
 import io.flotilla.proto.v1.DescribeTopicRequest;
 import io.flotilla.proto.v1.DrainNodesRequest;
+import io.flotilla.proto.v1.EvictTopicRequest;
 import io.flotilla.proto.v1.FetchOffsetsRequest;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.ListBackupsRequest;
@@ -192,6 +193,7 @@ final class Permissions {
             ListBackupsRequest.class,
             VerifyBackupRequest.class,
             AcceptBackupRequest.class,
+            EvictTopicRequest.class,
             RestoreTopicRequest.class,
             RestoreClusterRequest.class,
             PromoteClusterRequest.class)) {

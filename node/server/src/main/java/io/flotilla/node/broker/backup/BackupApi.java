@@ -8,11 +8,13 @@ import com.google.protobuf.Message;
 import io.flotilla.node.backup.Backups;
 import io.flotilla.node.backup.restore.RestorePlan;
 import io.flotilla.node.broker.access.Admission;
+import io.flotilla.node.broker.request.FieldChecks;
 import io.flotilla.node.broker.request.MaskedResponses;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.stream.ResponseStream;
 import io.flotilla.node.broker.topic.MetadataLeaderCalls;
 import io.flotilla.node.core.metadata.MetadataLimits;
+import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.TopicName;
@@ -31,6 +33,8 @@ import io.flotilla.proto.v1.BackupServiceGrpc.BackupServiceFutureStub;
 import io.flotilla.proto.v1.BackupSource;
 import io.flotilla.proto.v1.DescribeBackupRequest;
 import io.flotilla.proto.v1.DescribeBackupResponse;
+import io.flotilla.proto.v1.EvictTopicRequest;
+import io.flotilla.proto.v1.EvictTopicResponse;
 import io.flotilla.proto.v1.ListBackupsRequest;
 import io.flotilla.proto.v1.ListBackupsResponse;
 import io.flotilla.proto.v1.ListRestoresRequest;
@@ -205,6 +209,26 @@ public final class BackupApi {
                     saved ->
                         new VerifyBackupCall(saved, sources, backups, stream).begin(verifications),
                     stream.context().account()));
+  }
+
+  public CompletableFuture<EvictTopicResponse> evictTopic(
+      Admission call, EvictTopicRequest request) {
+    return call.serve(
+        request,
+        context -> atLeader(context, () -> evict(request), stub -> stub.evictTopic(request)));
+  }
+
+  private CompletableFuture<EvictTopicResponse> evict(EvictTopicRequest request) {
+    FieldChecks.topicId(request.getTopicId());
+    TopicInfo topic = router.image().existingTopic(request.getTopic(), request.getTopicId());
+    if (!topic.evicts()) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_POLICY_VIOLATION,
+          "topic \"%s\" has neither local.time nor local.bytes".formatted(topic.name()));
+    }
+    return backups
+        .evict(topic)
+        .thenApply(bytes -> EvictTopicResponse.newBuilder().setEvictedBytes(bytes).build());
   }
 
   public CompletableFuture<AcceptBackupResponse> acceptBackup(

@@ -340,6 +340,7 @@ public final class ClusterApi {
             .clearHighWatermark()
             .clearAppliedIndex()
             .clearStoredBytes()
+            .clearEvictedBytes()
             .build();
   }
 

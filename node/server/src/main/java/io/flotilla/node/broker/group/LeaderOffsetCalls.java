@@ -64,14 +64,16 @@ public record LeaderOffsetCalls(Router router, Time time) {
       case START_FROM_EARLIEST -> CompletableFuture.completedFuture(partition.logStartOffset());
       case START_FROM_OFFSET -> CompletableFuture.completedFuture(initial.getOffset());
       case START_FROM_LATEST, START_FROM_TIME ->
-          context.compute(partition.end(), end -> search(partition, claim, initial, end, context));
+          context
+              .compute(partition.end(), end -> search(partition, claim, initial, end, context))
+              .thenCompose(found -> found);
       case START_FROM_UNSPECIFIED, UNRECOGNIZED ->
           throw FlotillaException.invalid("a claim must say where to begin");
     };
   }
 
   /** Reads old batches, which may be slow or corrupt, only if there is no committed offset. */
-  private static long search(
+  private static CompletableFuture<Long> search(
       Partition partition,
       OffsetCommand claim,
       Position initial,
@@ -79,13 +81,15 @@ public record LeaderOffsetCalls(Router router, Time time) {
       RequestContext context) {
     OffsetState committed = partition.committedOffsets().get(claim.getGroup());
     if (committed != null && committed.getGeneration() >= claim.getBornGeneration()) {
-      return committed.getOffset();
+      return CompletableFuture.completedFuture(committed.getOffset());
     }
     if (initial.getKind() == StartFrom.START_FROM_LATEST) {
-      return partition.endAt(initial.getTimeUnixMs(), end);
+      return context.lookups(partition).endAt(initial.getTimeUnixMs(), end);
     }
-    TimeHit hit = partition.firstAtOrAfter(initial.getTimeUnixMs(), context);
-    return hit == null ? end : hit.offset();
+    return context
+        .lookups(partition)
+        .firstAtOrAfter(initial.getTimeUnixMs(), context)
+        .thenApply(hit -> hit.map(TimeHit::offset).orElse(end));
   }
 
   /** Handles an update request from another node. */

@@ -8,6 +8,7 @@ import io.flotilla.node.broker.request.Retrying;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.partition.NotLoaded;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.ReadResult;
 import io.flotilla.node.partition.Waiter;
@@ -36,6 +37,8 @@ record FetchCall(
     StartPositions positions,
     RequestContext context,
     Traces traces) {
+  /** A call that waits for the bucket checks this often whether it has ended. */
+  private static final long CHECK_MS = 500;
 
   CompletableFuture<FetchResponse> run(FetchRequest request) {
     ReadChecks.fetch(request);
@@ -74,6 +77,8 @@ record FetchCall(
             context)
         .thenCompose(valid -> awaitData(local, request))
         .thenCompose(
+            there -> awaitBucket(local, request, context.asking(context.left().dividedBy(2))))
+        .thenCompose(
             ready ->
                 new UnaryTurn<>(
                         context.account().rooms().served(),
@@ -108,6 +113,24 @@ record FetchCall(
         .whenComplete((done, thrown) -> waiter.cancel());
   }
 
+  /** Evicted events exist, so the call waits for them whatever its max_wait_ms is. */
+  private CompletableFuture<Void> awaitBucket(
+      Partition local, FetchRequest request, RequestContext waiting) {
+    try {
+      if (local.isEvicted(request.getOffset())) {
+        var unused = local.read(request.getOffset(), 1, context.user());
+      }
+    } catch (NotLoaded loading) {
+      long ms = Math.min(CHECK_MS, waiting.left().toMillis());
+      if (ms > 0 && context.isWanted()) {
+        return loading
+            .awaitAtMost(ms)
+            .thenComposeAsync(woken -> awaitBucket(local, request, waiting), context.account());
+      }
+    }
+    return CompletableFuture.completedFuture(null);
+  }
+
   private ReadResult read(Partition local, FetchRequest request) {
     if (local.closed()) {
       router.image().existingTopic(request.getTopic(), local.id().topicId());
@@ -117,7 +140,17 @@ record FetchCall(
     context.account().reserve(bytesMax);
     ReadFormat format =
         ReadFormat.of(!request.getEncoded() || request.getAcceptLeaderCompression(), false);
-    ReadResult read = format.read(local, request.getOffset(), bytesMax, context);
+    ReadResult read;
+    try {
+      read = format.read(local, request.getOffset(), bytesMax, context);
+    } catch (NotLoaded loading) {
+      if (request.getMaxWaitMs() == 0) {
+        throw loading.late(); // Such a caller may take an empty response for the end.
+      }
+      read =
+          new ReadResult(
+              List.of(), request.getOffset(), local.highWatermark(), local.logStartOffset());
+    }
     context.account().release(bytesMax); // The response is charged with its true size.
     return read;
   }

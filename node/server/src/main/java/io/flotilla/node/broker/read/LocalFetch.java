@@ -1,8 +1,9 @@
 package io.flotilla.node.broker.read;
 
 import io.flotilla.batch.BatchOffsets;
+import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.model.HeapCharge;
+import io.flotilla.node.partition.NotLoaded;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.ReadResult;
 import io.flotilla.node.partition.Waiter;
@@ -12,6 +13,7 @@ import io.flotilla.proto.v1.ListedOffset;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +29,7 @@ final class LocalFetch implements FetchSource {
   private final Delivery delivery;
   private final ListedOffset start;
   private final ReadFormat format;
-  private final HeapCharge heap;
+  private final RequestContext context;
   private final int excessBytesMax;
   private final Turn turn;
   private long position;
@@ -39,7 +41,7 @@ final class LocalFetch implements FetchSource {
   private @Nullable Waiter waiter;
 
   /**
-   * @param heap pays for a batch that is converted
+   * @param context pays for a batch that is converted or evicted
    * @param excessBytesMax a response that exceeds the wanted bytes by more is announced first
    * @param pump run on the serial executor when there is more after {@link #next} found nothing
    */
@@ -48,14 +50,14 @@ final class LocalFetch implements FetchSource {
       Partition partition,
       ListedOffset start,
       ReadFormat format,
-      HeapCharge heap,
+      RequestContext context,
       int excessBytesMax,
       Turn turn,
       Executor serial,
       Runnable pump) {
     this.excessBytesMax = excessBytesMax;
     this.format = format;
-    this.heap = heap;
+    this.context = context;
     this.turn = turn;
     this.fetchId = fetchId;
     this.partition = partition;
@@ -72,7 +74,13 @@ final class LocalFetch implements FetchSource {
       throw FlotillaException.notLeader(
           "the replica of partition " + partition.id() + " on this node was closed", null);
     }
-    ReadResult read = format.read(partition, position, bytesMax, heap);
+    ReadResult read;
+    try {
+      read = format.read(partition, position, bytesMax, context);
+    } catch (NotLoaded loading) {
+      await(loading::await);
+      return null;
+    }
     long bytes = FetchRelay.bytes(read.batches());
     if (bytes - bytesMax - announcedBytes > excessBytesMax) {
       // The batches are read again later. Many fetches may wait, so they must hold nothing.
@@ -93,7 +101,7 @@ final class LocalFetch implements FetchSource {
     delivery.batches(batches);
     boolean caughtUp = next >= read.highWatermark();
     if (batches.isEmpty() && caughtUpSent && next == position) {
-      await();
+      await(signal -> partition.awaitBeyond(position, signal));
       return null;
     }
     // A follower may lag behind the start, which the leader has confirmed.
@@ -154,10 +162,10 @@ final class LocalFetch implements FetchSource {
     }
   }
 
-  private void await() {
+  private void await(Function<Runnable, Waiter> more) {
     if (!waiting) {
       waiting = true;
-      waiter = partition.awaitBeyond(position, () -> serial.execute(this::woken));
+      waiter = more.apply(() -> serial.execute(this::woken));
     }
   }
 }

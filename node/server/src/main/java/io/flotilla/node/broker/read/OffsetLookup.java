@@ -5,7 +5,6 @@ import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.Retrying;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.core.log.Histories;
-import io.flotilla.node.core.log.TimeHit;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
@@ -76,7 +75,9 @@ final class OffsetLookup {
               call.onLeaders(
                   missing,
                   led ->
-                      context.compute(led.end(), end -> responseFor(led, position, end, context)),
+                      context
+                          .compute(led.end(), end -> responseFor(led, position, end, context))
+                          .thenCompose(listed -> listed),
                   (node, ids) -> there(node, topic, ids, position, context));
           return PeerCalls.all(
               asked.values().stream()
@@ -88,15 +89,19 @@ final class OffsetLookup {
         .thenApply(done -> found);
   }
 
-  private static ListedOffset responseFor(
+  private static CompletableFuture<ListedOffset> responseFor(
       Partition local, Position position, long end, RequestContext context) {
     ListedOffset.Builder response = ListedOffset.newBuilder().setPartition(local.id().partition());
     Histories histories = local.histories();
+    CompletableFuture<?> searched = CompletableFuture.completedFuture(null);
     switch (position.getKind()) {
       case START_FROM_EARLIEST -> response.setOffset(local.logStartOffset());
       case START_FROM_LATEST -> {
         long timeMs = position.getTimeUnixMs();
-        response.setOffset(timeMs == 0 ? end : local.endAt(timeMs, end));
+        response.setOffset(end);
+        if (timeMs != 0) {
+          searched = context.lookups(local).endAt(timeMs, end).thenAccept(response::setOffset);
+        }
       }
       case START_FROM_OFFSET -> {
         long offset = position.getOffset();
@@ -108,15 +113,22 @@ final class OffsetLookup {
         }
         response.setOffset(offset);
       }
-      case START_FROM_TIME -> {
-        TimeHit hit = local.firstAtOrAfter(position.getTimeUnixMs(), context);
-        if (hit != null) {
-          response.setOffset(hit.offset()).setTimestampUnixMs(hit.timestampMs());
-        }
-      }
+      case START_FROM_TIME ->
+          searched =
+              context
+                  .lookups(local)
+                  .firstAtOrAfter(position.getTimeUnixMs(), context)
+                  .thenAccept(
+                      found ->
+                          found.ifPresent(
+                              hit ->
+                                  response
+                                      .setOffset(hit.offset())
+                                      .setTimestampUnixMs(hit.timestampMs())));
       case START_FROM_UNSPECIFIED, UNRECOGNIZED -> ReadChecks.position(position);
     }
-    return response.setHistory(histories.before(response.getOffset())).build();
+    return searched.thenApply(
+        done -> response.setHistory(histories.before(response.getOffset())).build());
   }
 
   private CompletableFuture<List<ListedOffset>> there(

@@ -5,6 +5,7 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.batch.EventLists;
 import io.flotilla.batch.KafkaBatch;
+import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.partition.Partition;
@@ -27,10 +28,10 @@ enum ReadFormat {
   }
 
   /** Reads about this many bytes of batches, and at least one batch if there is one. */
-  ReadResult read(Partition partition, long from, int bytesMax, HeapCharge heap) {
-    ReadResult read = partition.read(from, bytesMax);
+  ReadResult read(Partition partition, long from, int bytesMax, RequestContext context) {
+    ReadResult read = partition.read(from, bytesMax, context.user());
     if (this != AS_STORED && read.batches().stream().anyMatch(ReadFormat::isKafka)) {
-      read = eventLists(read, from, bytesMax, heap);
+      read = eventLists(read, from, bytesMax, context);
     }
     return this == AS_SENT ? read.asSent() : read;
   }

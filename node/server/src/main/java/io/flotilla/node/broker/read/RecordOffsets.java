@@ -8,7 +8,6 @@ import io.flotilla.node.broker.request.PartitionLookup;
 import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
-import io.flotilla.node.core.log.TimeHit;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.LeaderCall;
@@ -93,12 +92,14 @@ final class RecordOffsets {
   }
 
   private CompletableFuture<Answer> here(Partition led, long timeMs) {
-    return context.compute(
-        CompletableFuture.completedFuture(led),
-        same -> {
-          TimeHit hit = led.firstAtOrAfter(timeMs, context);
-          return hit == null ? NONE : new Answer(hit.offset(), hit.timestampMs(), null);
-        });
+    return context
+        .compute(
+            CompletableFuture.completedFuture(led),
+            same -> context.lookups(led).firstAtOrAfter(timeMs, context))
+        .thenCompose(found -> found)
+        .thenApply(
+            found ->
+                found.map(hit -> new Answer(hit.offset(), hit.timestampMs(), null)).orElse(NONE));
   }
 
   private static CompletableFuture<Answer> search(LongFunction<CompletableFuture<Answer>> from) {

@@ -12,6 +12,7 @@ import io.flotilla.node.broker.read.RecordReadApi.Wanted;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.partition.NotLoaded;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.ReadResult;
 import io.flotilla.node.partition.Waiter;
@@ -48,6 +49,7 @@ final class RecordPart {
   private final List<ByteBuffer> records = new ArrayList<>();
   private @Nullable Delivery delivery;
   private @Nullable Waiter waiter;
+  private @Nullable NotLoaded loading;
   private long awaited = -1;
   private long highWatermark = -1;
   private long logStartOffset = -1;
@@ -97,6 +99,7 @@ final class RecordPart {
   /** Reads what is new in the replica on this node, if there is one. */
   void readLocal() {
     Partition from = local;
+    loading = null;
     if (from == null || failure != null) {
       return;
     }
@@ -115,6 +118,8 @@ final class RecordPart {
       if (space.left() > 0 && (room() > 0 || space.takesAny())) {
         read(from);
       }
+    } catch (NotLoaded e) {
+      loading = e;
     } catch (FlotillaException why) {
       fail(why);
     }
@@ -123,10 +128,11 @@ final class RecordPart {
   private void read(Partition from) {
     boolean all;
     do { // A compacted batch may have no event at or after the position.
-      all = take(from.read(position, room()));
+      all = take(from.read(position, room(), context.user()));
     } while (all && bytes == 0 && isBehind());
     if (all && isBehind() && topic != null && topic.compacts()) {
-      ReadResult rest = from.read(position, 1); // A filler must not come alone, if possible.
+      ReadResult rest =
+          from.read(position, 1, context.user()); // A filler must not come alone, if possible.
       position = rest.batches().isEmpty() ? rest.nextOffset() : position;
       highWatermark = rest.highWatermark();
     }
@@ -203,7 +209,10 @@ final class RecordPart {
 
   /** Signals once when the replica on this node has more. Does nothing if it has more already. */
   void await(Runnable signal) {
-    if (local != null && failure == null && !isBehind() && awaited != position) {
+    if (loading != null) {
+      cancelWait();
+      waiter = loading.await(signal);
+    } else if (local != null && failure == null && !isBehind() && awaited != position) {
       cancelWait();
       awaited = position;
       waiter = local.awaitBeyond(position, signal);

@@ -5,6 +5,8 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.net.Payer;
 import io.flotilla.node.net.SenderHeaders;
+import io.flotilla.node.partition.Partition;
+import io.flotilla.node.partition.TimeLookups;
 import io.flotilla.node.trace.TraceContext;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.grpc.Deadline;
@@ -174,6 +176,12 @@ public record RequestContext(
         overdraft.release();
       }
     }
+  }
+
+  /** Searches a partition by time, for as long as this call lasts. */
+  public TimeLookups lookups(Partition partition) {
+    return partition.lookups(
+        user(), account, () -> account.isOver() ? 0 : left().toMillis() - MARGIN_MS_MAX);
   }
 
   /** The same context, in which nothing is forwarded to another node. */

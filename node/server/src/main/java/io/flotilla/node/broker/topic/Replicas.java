@@ -46,6 +46,7 @@ public final class Replicas {
                 .setHighWatermark(status.highWatermark())
                 .setAppliedIndex(status.appliedIndex())
                 .setStoredBytes(status.storedBytes())
+                .setEvictedBytes(status.evictedBytes())
                 .build());
       }
     }
@@ -112,9 +113,13 @@ public final class Replicas {
       Replica replica = newest.get(new Key(topic.getName(), i));
       if (replica != null) {
         known++;
-        bytes += replica.getStoredBytes();
+        long whole = replica.getStoredBytes() + replica.getEvictedBytes();
+        bytes += whole;
         if (i < sized.getPartitionsCount()) {
-          sized.getPartitionsBuilder(i).setStoredBytes(replica.getStoredBytes());
+          sized
+              .getPartitionsBuilder(i)
+              .setStoredBytes(whole)
+              .setEvictedBytes(replica.getEvictedBytes());
         }
       }
     }

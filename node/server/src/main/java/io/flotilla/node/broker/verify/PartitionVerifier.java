@@ -224,9 +224,7 @@ final class PartitionVerifier {
     at = responses.values().iterator().next().getReachedOffset();
   }
 
-  /**
-   * Skips a range that retention deleted on some replicas. Continues where all of them have data.
-   */
+  /** Skips a range that some replicas have trimmed or evicted. Continues where all have data. */
   private void skipTrimmed() {
     askNumbers();
     at = Math.max(at, logStart());

@@ -3,6 +3,7 @@ package io.flotilla.node.broker.verify;
 import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.verify.ReplicaSource.Response;
+import io.flotilla.node.core.log.EvictedPart;
 import io.flotilla.node.core.log.LogDigest;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -118,7 +119,7 @@ public record ReplicaDigests(Router router) {
     }
     PartitionState state = partition.state();
     return response
-        .setLogStartOffset(state.getLogStartOffset())
+        .setLogStartOffset(EvictedPart.localStart(state))
         .setHighWatermark(state.getNextOffset())
         .setChain(state.getChain())
         .setRemovedEvents(state.getCompaction().getRemovedEvents())

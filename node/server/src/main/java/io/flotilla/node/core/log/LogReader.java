@@ -2,7 +2,6 @@ package io.flotilla.node.core.log;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.batch.BatchLimits;
-import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.model.PartitionId;
@@ -15,11 +14,11 @@ import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.HistoryList;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.Segment;
-import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,10 +46,19 @@ public final class LogReader {
   }
 
   public LogReader(View view, PartitionId partition, EvictedBlocks blocks) {
+    this(view, KeyPrefix.of(view, partition), blocks);
+  }
+
+  private LogReader(View view, KeyPrefix place, EvictedBlocks blocks) {
     this.view = view;
-    this.place = KeyPrefix.of(view, partition);
-    this.partition = partition;
+    this.place = place;
+    this.partition = place.partition();
     this.evicted = new EvictedPart(view, place, blocks);
+  }
+
+  /** A reader of the same rows that gets evicted events from elsewhere. */
+  public LogReader with(EvictedBlocks blocks) {
+    return new LogReader(view, place, blocks);
   }
 
   /** The partition's state; that of an empty log if nothing was appended yet. */
@@ -175,42 +183,29 @@ public final class LogReader {
    */
   public @Nullable TimeHit firstAtOrAfter(
       long timestampMs, long end, BatchLimits limits, HeapCharge heap) {
+    return searchFirst(timestampMs, end, limits, heap).get();
+  }
+
+  /** {@link #firstAtOrAfter} as a search. If {@link EvictedBlocks} throws, it can be continued. */
+  public Supplier<@Nullable TimeHit> searchFirst(
+      long timestampMs, long end, BatchLimits limits, HeapCharge heap) {
     long from = searchStart(timestampMs);
-    return new TimeSearch(this, view, place, limits, heap, from, end).firstAtOrAfter(timestampMs);
+    PartitionState state = state();
+    if (EvictedPart.contains(state, from) && state.getClockAheadBelowOffset() == 0) {
+      from = evicted.around(timestampMs, from, end).from(); // No event is later than its append.
+    }
+    TimeSearch search = new TimeSearch(this, view, place, limits, heap, from, end);
+    return () -> search.firstAtOrAfter(timestampMs);
   }
 
-  /** The offset after the batches that were appended before a time. A binary search. */
+  /** The offset after the batches that were appended before a time. */
   public long endAt(long timeMs, long end) {
-    long low = searchStart(timeMs);
-    long high = end;
-    if (EvictedPart.contains(state(), low)) {
-      EvictedPart.Range range = evicted.around(timeMs, low, end);
-      low = range.from();
-      high = range.end();
-    }
-    while (low < high) {
-      long middle = (low + high) >>> 1;
-      List<StoredBatch> next = nextReadable(middle, end); // Compaction may have left none.
-      if (next.isEmpty() || next.get(0).getAppendTimeUnixMs() >= timeMs) {
-        high = middle;
-      } else {
-        low = Math.max(middle + 1, BatchOffsets.next(next.get(0)));
-      }
-    }
-    return low;
+    return searchEnd(timeMs, end).get();
   }
 
-  /** One batch at the offset or after it, if any. Passes corrupt rows in growing steps. */
-  private List<StoredBatch> nextReadable(long from, long end) {
-    for (long step = 0; ; step = 2 * step + 1) {
-      try {
-        return read(from + step, end, 1);
-      } catch (FlotillaException e) {
-        if (e.reason() != ErrorReason.ERROR_REASON_CORRUPT_DATA) {
-          throw e;
-        }
-      }
-    }
+  /** {@link #endAt} as a search, which can be continued likewise. */
+  public Supplier<Long> searchEnd(long timeMs, long end) {
+    return new EndSearch(this, timeMs, searchStart(timeMs), end)::find;
   }
 
   private long searchStart(long timeMs) {

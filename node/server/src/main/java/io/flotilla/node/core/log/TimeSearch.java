@@ -36,8 +36,9 @@ final class TimeSearch {
   private final KeyPrefix place;
   private final BatchLimits limits;
   private final HeapCharge heap;
-  private final long logStart;
+
   private final long end;
+  private long logStart; // Rises past evicted batches, so that a second call does not read them.
   private long firstKept;
   private long wanted;
 
@@ -122,6 +123,7 @@ final class TimeSearch {
           return hit;
         }
         from = BatchOffsets.next(stored);
+        logStart = from;
       }
     }
     return null;

@@ -3,7 +3,6 @@ package io.flotilla.node.broker.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.broker.request.RequestContext;
-import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.partition.PartitionSetFixture;
 import io.flotilla.proto.v1.FetchStreamResponse;
 import io.flotilla.proto.v1.ListedOffset;
@@ -25,7 +24,7 @@ class LocalFetchTest extends PartitionSetFixture {
             led(),
             start,
             ReadFormat.EVENT_LISTS,
-            HeapCharge.NONE,
+            RequestContext.ofNode(Duration.ZERO, Runnable::run),
             Integer.MAX_VALUE,
             turn,
             Runnable::run,

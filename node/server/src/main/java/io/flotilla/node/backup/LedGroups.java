@@ -43,8 +43,6 @@ final class LedGroups {
   private static final Duration SEGMENTS_MAX = Duration.ofSeconds(10);
 
   /** A step answers after this time at the latest. Groups that have not finished are behind. */
-  static final Duration NOTING_MAX = Duration.ofSeconds(5);
-
   static final Duration SAVING_MAX = Duration.ofSeconds(60);
 
   private record Led(
@@ -101,7 +99,10 @@ final class LedGroups {
   }
 
   CompletableFuture<List<GroupSaved>> noteOffsets(RoundStep step) {
-    return each(step, NOTING_MAX, (backup, published) -> backup.noteOffsets(step, published));
+    return each(
+        step,
+        Duration.ofMillis(step.getNotingMs()),
+        (backup, published) -> backup.noteOffsets(step, published));
   }
 
   CompletableFuture<List<GroupSaved>> saveEvents(RoundStep step) {

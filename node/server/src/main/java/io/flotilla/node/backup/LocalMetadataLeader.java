@@ -14,18 +14,31 @@ import io.flotilla.proto.internal.v1.RunBackupTaskResponse;
 import io.flotilla.proto.state.v1.AlterBackup;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.PointWriters;
+import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 
-/** One leadership of the metadata on this node. Thread-safe. */
-record LocalMetadataLeader(BackupNode node, BackupNode.Leadership leadership, BackupPeers peers)
+/**
+ * One leadership of the metadata on this node. Thread-safe.
+ *
+ * @param notingMs how long step 1 of the next round may take
+ */
+record LocalMetadataLeader(
+    BackupNode node, BackupNode.Leadership leadership, BackupPeers peers, AtomicLong notingMs)
     implements MetadataLeader {
 
+  private static final long NOTING_MS_MIN = 5_000;
   private static final Duration COLLECTING_MAX = Duration.ofHours(1);
+
+  LocalMetadataLeader(BackupNode node, BackupNode.Leadership leadership, BackupPeers peers) {
+    this(node, leadership, peers, new AtomicLong(NOTING_MS_MIN));
+  }
 
   @Override
   public MetadataImage image() {
@@ -50,9 +63,26 @@ record LocalMetadataLeader(BackupNode node, BackupNode.Leadership leadership, Ba
     }
   }
 
+  /**
+   * The limit is short, so that a node that hangs does not hold up the others. It doubles while
+   * nodes answer that they are not done: with many committed offsets they would never be.
+   */
   @Override
   public List<GroupSaved> noteOffsets(RoundStep step) {
-    return ask(step, LedGroups.NOTING_MAX, RunBackupTaskRequest.Builder::setNoteOffsets);
+    long maxMs = notingMs.get();
+    long begin = node.time().nanos();
+    List<GroupSaved> results =
+        ask(
+            step.toBuilder().setNotingMs(maxMs).build(),
+            Duration.ofMillis(maxMs),
+            RunBackupTaskRequest.Builder::setNoteOffsets);
+    long tookMs = TimeUnit.NANOSECONDS.toMillis(node.time().nanos() - begin);
+    boolean late =
+        results.stream()
+            .anyMatch(one -> one.getError() == ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED);
+    long ceilingMs = late ? LedGroups.SAVING_MAX.toMillis() : maxMs;
+    notingMs.set(Math.max(NOTING_MS_MIN, Math.min(2 * tookMs, ceilingMs)));
+    return results;
   }
 
   @Override

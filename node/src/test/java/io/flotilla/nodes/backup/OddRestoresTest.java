@@ -2,12 +2,10 @@ package io.flotilla.nodes.backup;
 
 import static io.flotilla.nodes.backup.BackedCluster.eventually;
 import static io.flotilla.nodes.backup.BackedCluster.files;
-import static io.flotilla.nodes.backup.BackedCluster.from;
 import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_DONE;
 import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_FAILED;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.collect.Iterables;
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.backup.format.PointName;
@@ -40,8 +38,6 @@ import org.junit.jupiter.api.io.TempDir;
 class OddRestoresTest {
 
   private static final long HOUR_MS = Duration.ofHours(1).toMillis();
-  private static final FaultyBucket.Requests EVENT_READS =
-      (kind, name) -> kind == Kind.GET && name.contains(ObjectNames.GROUPS);
 
   @TempDir static Path dir;
   private static BackedCluster source;
@@ -82,12 +78,16 @@ class OddRestoresTest {
     bucket.close();
   }
 
+  private static boolean readsEvents(Kind kind, String name) {
+    return kind == Kind.GET && name.contains(ObjectNames.GROUPS);
+  }
+
   private static Restore promote() {
     return target.backup().promoteCluster(PromoteClusterRequest.getDefaultInstance()).getRestore();
   }
 
   private void follow() {
-    String id = target.restore(from(url).setFollow(true)).getId();
+    String id = target.restore(BackedCluster.from(url).setFollow(true)).getId();
     eventually(() -> target.restore(id), standby -> standby.getCheckedUnixMs() > 0);
   }
 
@@ -95,7 +95,7 @@ class OddRestoresTest {
   void aRestoreCanBeRepeatedWhileItRunsAndAfterItWasCancelled() {
     RestoreTopicRequest.Builder orders = RestoreTopicRequest.newBuilder().setTopic("orders");
     source.delete("orders");
-    bucket.hang(EVENT_READS);
+    bucket.hang(OddRestoresTest::readsEvents);
     String id = source.backup().restoreTopic(orders.build()).getRestore().getId();
     eventually(bucket::waiting, reads -> reads > 0);
     source.now();
@@ -136,7 +136,7 @@ class OddRestoresTest {
     follow();
     source.publish("orders", "b");
     source.now();
-    bucket.delay(EVENT_READS, Duration.ofMillis(300));
+    bucket.delay(OddRestoresTest::readsEvents, Duration.ofMillis(300));
 
     assertThat(promote().getWarningsList()).isEmpty();
 
@@ -147,7 +147,7 @@ class OddRestoresTest {
   @Tag("campaign")
   void aPromotionThatGivesUpOnTheBucketSaysSo() {
     follow();
-    bucket.hang(EVENT_READS);
+    bucket.hang(OddRestoresTest::readsEvents);
     source.publish("orders", "b");
     source.now();
 
@@ -158,16 +158,16 @@ class OddRestoresTest {
   @Test
   void aForgedBatchWithCorrectChecksumsIsNotImported() throws IOException {
     source.stop();
-    Path file = Iterables.getOnlyElement(files(url, "s-" + source.topic("orders").getTopicId()));
+    Path file = files(url, "s-" + source.topic("orders").getTopicId()).get(0);
     String name = url.resolve(folder.clusterId()).relativize(file).toString();
     SavedBatches.Builder forged = folder.read(name, SavedBatches.parser()).toBuilder();
     forged.getBatchesBuilder(0).addOffsetDeltas(-1);
     folder.put(name, forged.build().toByteString());
 
-    Restore failed = target.restore(from(url));
+    Restore failed = target.restore(BackedCluster.from(url));
 
     assertThat(failed.getState()).isEqualTo(RESTORE_STATE_FAILED);
     assertThat(failed.getObstacle()).contains("offset 0 of partition orders-0 is damaged");
-    assertThat(target.restore(from(url).setPartial(true)).getGapsList()).hasSize(1);
+    assertThat(target.restore(BackedCluster.from(url).setPartial(true)).getGapsList()).hasSize(1);
   }
 }

@@ -51,7 +51,8 @@ record AccessCommands(MetadataState state) {
           ErrorReason.ERROR_REASON_POLICY_VIOLATION,
           "this standby copies "
               + who
-              + " from its source, which would undo the change. Make it there, or first run flotilla cluster promote");
+              + " from its source, which would undo the change. Make it there, or first run"
+              + " flotilla cluster promote");
     }
     if (command.getDelete()) {
       if (isExternal(who) && before != null && before.getLocked()) {

@@ -123,7 +123,7 @@ public final class CoordinatorSet implements AutoCloseable {
   private void forgetUnused() {
     long before = time.unixMs() - retention.toMillis();
     MetadataImage now = metadata.get();
-    // The groups of a standby can have no members, so their time begins with its promotion.
+    // Nobody can commit on a standby, so the time of its groups begins with its promotion.
     if (time.isAgreed() && !now.isStandby() && now.backup().getPromotedUnixMs() < before) {
       coordinators.forEach(one -> one.forgetUnused(before));
     }

@@ -1,4 +1,5 @@
 package io.flotilla.node.backup.format;
+import com.google.errorprone.annotations.FormatMethod;
 
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.CatalogId;
@@ -31,6 +32,7 @@ public final class ObjectNames {
 
   private ObjectNames() {}
 
+  @FormatMethod
   private static String format(String pattern, Object... values) {
     return String.format(Locale.ROOT, pattern, values);
   }

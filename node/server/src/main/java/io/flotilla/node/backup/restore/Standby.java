@@ -121,11 +121,9 @@ final class Standby {
     offsets.keySet().retainAll(present);
     importEvents(job, point, topics.stream().flatMap(List::stream).toList());
     stopFailed(topics);
-    topics.removeIf(topic -> Restorer.failure(topic) != null);
-    boolean whole =
-        problem == null
-            && point.name().whole()
-            && topics.stream().allMatch(topic -> point.lack(topic.get(0).topic) == null);
+    // A topic that the source is itself restoring has no consumers, and stays closed here.
+    topics.removeIf(topic -> Restorer.failure(topic) != null || topic.get(0).topic.getIncomplete());
+    boolean whole = problem == null && point.name().whole();
     if (whole || (job.getPartial() && job.getReachedUnixMs() == 0)) {
       finish(job, point, topics);
     }

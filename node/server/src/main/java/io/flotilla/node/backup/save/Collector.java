@@ -1,5 +1,7 @@
 package io.flotilla.node.backup.save;
 
+import static java.util.Objects.requireNonNull;
+
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.backup.format.PointList;
@@ -147,7 +149,7 @@ public record Collector(SaveContext context, MetadataLeader leader, Executor rea
               found.set(point); // If the parent was deleted, all later points are kept.
               return false;
             });
-    return found.get();
+    return requireNonNull(found.get());
   }
 
   private void collectGroups(Point oldest, long oldestNumber) {

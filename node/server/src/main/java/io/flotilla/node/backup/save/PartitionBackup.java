@@ -234,7 +234,7 @@ final class PartitionBackup {
       for (Segment one : page) {
         manifests.add(id, ManifestEntry.newBuilder().setSegment(one.toBuilder().clearBlocks()));
       }
-      next = page.size() < SEGMENTS_A_PAGE ? end : Iterables.getLast(page).getEndOffset();
+      next = page.size() < SEGMENTS_A_PAGE ? end : page.get(page.size() - 1).getEndOffset();
     }
   }
 
@@ -256,7 +256,7 @@ final class PartitionBackup {
               ImportBatches.newBuilder()
                   .setFromOffset(from)
                   .setEndOffset(
-                      batches.isEmpty() ? end : BatchOffsets.next(Iterables.getLast(batches)))
+                      batches.isEmpty() ? end : BatchOffsets.next(batches.get(batches.size() - 1)))
                   .addAllBatches(batches));
     }
     return ManifestEntry.newBuilder()

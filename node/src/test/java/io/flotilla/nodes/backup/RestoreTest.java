@@ -31,6 +31,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -101,6 +103,28 @@ class RestoreTest {
                 orders()
                     .setTopicId(source.topic("orders").getTopicId())
                     .setSource(BackupSource.newBuilder().setPoint(source.now().getName()))));
+  }
+
+  @Test
+  void aTopicThatIsDeletedUnderLoadLosesNoAcknowledgedEvent() {
+    bucket.delay(FaultyBucket.PUTS, Duration.ofMillis(50));
+    List<String> acknowledged = new CopyOnWriteArrayList<>();
+    CompletableFuture<Void> producer =
+        CompletableFuture.runAsync(
+            () -> {
+              for (int i = 0; ; i++) {
+                source.publish("orders", "" + i);
+                acknowledged.add(i + "=" + i);
+              }
+            },
+            task -> new Thread(task).start());
+    eventually(acknowledged::size, count -> count > 3);
+
+    source.delete("orders");
+
+    assertThat(producer).failsWithin(BackedCluster.PATIENCE);
+    source.restore(orders());
+    assertThat(source.values("orders")).containsAll(acknowledged);
   }
 
   @Test
@@ -202,6 +226,7 @@ class RestoreTest {
     assertThat(source.status().getProblem()).contains(url.toString());
     assertThat(rejected(ERROR_REASON_BACKUP_INCOMPLETE, () -> source.delete("orders")))
         .contains("--skip-backup");
+    source.publish("orders", "b"); // The refused deletion has opened the topic again.
     source
         .admin()
         .trimPartition(

@@ -51,6 +51,7 @@ public final class Backups implements AutoCloseable {
       new TaskThread("flotilla-backup", "could not run the backup; retrying");
   private final AtomicBoolean due = new AtomicBoolean();
   private final BackupPeers peers;
+  private final TopicClosings closings;
   private final LedGroups groups;
   private final BackupChanges changes;
   private final EvictedTopics evicted;
@@ -70,6 +71,7 @@ public final class Backups implements AutoCloseable {
     this.node = node;
     SaveLimits limits = SaveLimits.forHeap(Runtime.getRuntime().maxMemory());
     this.uploads = new Uploads(threads.uploads, limits, node::requireRoom);
+    this.closings = new TopicClosings(node);
     this.peers = new BackupPeers(node, this::run);
     this.groups = new LedGroups(node, threads, uploads);
     this.changes = new BackupChanges(node, peers);
@@ -125,6 +127,9 @@ public final class Backups implements AutoCloseable {
       now.wake();
     } else if (now != null && !settings(backup).equals(settings(seen))) {
       now.wakeCollector();
+    }
+    if (wanted) {
+      closings.reopenExpired();
     }
     seen = backup;
     groups.forgetEnded();
@@ -243,10 +248,15 @@ public final class Backups implements AutoCloseable {
             thread);
   }
 
-  /** Like {@link #now} for some topics, on any node. Makes one attempt. */
-  public CompletableFuture<?> saveTopics(Collection<Integer> topicIds, Duration max) {
+  /**
+   * Like {@link #now} for some topics, on any node. Makes one attempt.
+   *
+   * @param close whether they take no writes from now on, because they are about to be deleted
+   */
+  public CompletableFuture<?> saveTopics(
+      Collection<Integer> topicIds, boolean close, Duration max) {
     SaveTopics.Builder task =
-        SaveTopics.newBuilder().addAllTopicIds(topicIds).setWaitMs(max.toMillis());
+        SaveTopics.newBuilder().addAllTopicIds(topicIds).setClose(close).setWaitMs(max.toMillis());
     int leader = node.router().metadataLeader().nodeId(node.router().nodeId());
     return peers.run(leader, RunBackupTaskRequest.newBuilder().setSaveTopics(task), max);
   }
@@ -332,10 +342,7 @@ public final class Backups implements AutoCloseable {
               target
                   .commitHere(task.getImports().getCommandsList())
                   .thenApply(response::addAllOutcomes);
-          case SAVE_TOPICS ->
-              now(
-                  Set.copyOf(task.getSaveTopics().getTopicIdsList()),
-                  Duration.ofMillis(task.getSaveTopics().getWaitMs()));
+          case SAVE_TOPICS -> closings.save(task.getSaveTopics(), this::now);
           case TASK_NOT_SET ->
               throw FlotillaException.invalid("the task is of a kind this node does not know");
         };

@@ -7,14 +7,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps clients out of a topic while a restore fills it. The topic is closed from its creation on,
- * so metadata that is out of date can only keep them out longer. Thread-safe.
+ * Keeps clients out of a topic while a restore fills it, and writers while it is backed up for its
+ * deletion. A restored topic is closed from its creation on, so metadata that is out of date can
+ * only keep them out longer. Thread-safe.
  */
 public record RestoreGate(int topicId, Supplier<MetadataImage> image) {
 
   /** The error for a publish, a trim or a use of committed offsets; null if they are allowed. */
   public @Nullable FlotillaException ofWrite() {
-    TopicInfo topic = image.get().topic(topicId);
+    MetadataImage now = image.get();
+    TopicInfo topic = now.topic(topicId);
+    if (topic != null && now.isClosed(topicId)) { // The caller retries, since that may fail.
+      return FlotillaException.notLeader("topic \"" + topic.name() + "\" is being deleted", null);
+    }
     return topic != null && topic.isRestoring() ? topic.restoringError() : null;
   }
 

@@ -1,6 +1,6 @@
 package io.flotilla.node.backup.format;
-import com.google.errorprone.annotations.FormatMethod;
 
+import com.google.errorprone.annotations.FormatMethod;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.CatalogId;
 import io.flotilla.proto.state.v1.Cycle;

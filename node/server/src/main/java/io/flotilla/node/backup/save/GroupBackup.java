@@ -197,7 +197,8 @@ public final class GroupBackup {
     List<PartitionCommand> commands = new ArrayList<>();
     for (PartitionBackup one : all) {
       TopicInfo topic = image.topic(one.id.topicId());
-      if (!one.begun) {
+      // A command of a closed partition is queued behind its last appends. A barrier is not.
+      if (!one.begun || image.isClosed(one.id.topicId())) {
         commands.add(
             PartitionCommand.newBuilder()
                 .setPartitionId(one.id.toLong())

@@ -1,6 +1,5 @@
 package io.flotilla.node.backup.save;
 
-import com.google.common.collect.Iterables;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;

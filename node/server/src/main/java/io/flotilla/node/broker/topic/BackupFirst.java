@@ -34,6 +34,16 @@ public record BackupFirst(Router router, Backups backups) {
    * up. Fails with BACKUP_INCOMPLETE.
    */
   CompletableFuture<Long> run(List<TopicInfo> topics, RequestContext context) {
+    return run(topics, false, context);
+  }
+
+  /** Like {@link #run}, and closes the topics first. So the backup has their very last event. */
+  CompletableFuture<Long> close(List<TopicInfo> topics, RequestContext context) {
+    return run(topics, true, context);
+  }
+
+  private CompletableFuture<Long> run(
+      List<TopicInfo> topics, boolean close, RequestContext context) {
     List<Integer> ids = topics.stream().filter(this::covers).map(TopicInfo::topicId).toList();
     if (ids.isEmpty()) {
       return CompletableFuture.completedFuture(0L);
@@ -41,7 +51,7 @@ public record BackupFirst(Router router, Backups backups) {
     Duration max = Comparators.min(WAIT_MAX, context.left().multipliedBy(3).dividedBy(4));
     RequestContext waiting = RequestContext.of(context.caller(), max, context.account());
     return new Retrying(waiting, true)
-        .run(() -> backups.saveTopics(ids, waiting.left()))
+        .run(() -> backups.saveTopics(ids, close, waiting.left()))
         .handleAsync(
             (done, fault) -> {
               if (fault == null) {

@@ -259,7 +259,7 @@ public record TopicCalls(
             .filter(Objects::nonNull)
             .toList();
     return backup
-        .run(atStake, context)
+        .close(atStake, context)
         .thenCompose(
             saved ->
                 new MetadataLeaderCalls(router)

@@ -6,15 +6,21 @@ import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AlterBackup;
 import io.flotilla.proto.state.v1.BackupState;
+import io.flotilla.proto.state.v1.ClosedTopics;
 import io.flotilla.proto.state.v1.PointWriter;
 import io.flotilla.proto.state.v1.PointWriters;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Applies commands that start and stop the backup, and number its points. On the apply thread. */
 record BackupCommands(MetadataState state) {
 
   /** The points of this many leaders of the metadata are told apart from foreign ones. */
   private static final int WRITERS_MAX = 100;
+
+  private static final int CLOSINGS_MAX = 1_000;
 
   void alter(AlterBackup command, long timeMs, WriteBatch batch) {
     BackupState now = state.backup();
@@ -25,7 +31,7 @@ record BackupCommands(MetadataState state) {
       case START -> start(command, timeMs, batch);
       case STOP -> {
         if (now.getRunning()) {
-          state.putBackup(now.toBuilder().setRunning(false), batch);
+          state.putBackup(now.toBuilder().setRunning(false).clearClosed(), batch);
         }
       }
       case BEGIN_POINT -> beginPoint(command, batch);
@@ -44,9 +50,25 @@ record BackupCommands(MetadataState state) {
             now.toBuilder().clearForeignPoint().setAcceptedUnixMs(timeMs).setAcceptedBelow(from),
             batch);
       }
+      case CLOSE, REOPEN -> changeClosed(command, batch);
       case CHANGE_NOT_SET ->
           throw new IllegalStateException("a command for the backup is of a newer version");
     }
+  }
+
+  private void changeClosed(AlterBackup command, WriteBatch batch) {
+    List<ClosedTopics> closed = new ArrayList<>(state.backup().getClosedList());
+    closed.remove(command.getReopen());
+    MetadataImage image = state.image();
+    closed.removeIf(some -> some.getTopicIdsList().stream().allMatch(image::isGone));
+    if (command.hasClose() && closed.size() >= CLOSINGS_MAX) {
+      throw FlotillaException.throttled(
+          "too many deletions wait for the backup", Duration.ofSeconds(1));
+    }
+    if (command.hasClose()) {
+      closed.add(command.getClose());
+    }
+    state.putBackup(state.backup().toBuilder().clearClosed().addAllClosed(closed), batch);
   }
 
   private void requireRun(long run) {

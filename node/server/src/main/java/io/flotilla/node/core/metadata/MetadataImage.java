@@ -108,6 +108,13 @@ public record MetadataImage(
     return backup.getRunning() && backup.getClusterId().equals(clusterId);
   }
 
+  /** Whether a topic takes no writes, because it is backed up for its deletion. */
+  public boolean isClosed(int topicId) {
+    return backup.getClosedCount() > 0
+        && backup.getClosedList().stream()
+            .anyMatch(some -> some.getTopicIdsList().contains(topicId));
+  }
+
   /** Whether this cluster follows the backup of another one. */
   public boolean isStandby() {
     return RestoreCommands.follows(backup);

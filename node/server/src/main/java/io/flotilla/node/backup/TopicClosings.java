@@ -1,0 +1,67 @@
+package io.flotilla.node.backup;
+
+import io.flotilla.node.backup.save.Rounds;
+import io.flotilla.proto.internal.v1.SaveTopics;
+import io.flotilla.proto.state.v1.AlterBackup;
+import io.flotilla.proto.state.v1.ClosedTopics;
+import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.task.CommonPool;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+
+/**
+ * Closes topics while they are backed up for their deletion. Otherwise events that are acknowledged
+ * meanwhile could not be restored. Runs on the metadata leader. Thread-safe; non-blocking.
+ */
+record TopicClosings(BackupNode node) {
+
+  /** After its backup, the caller has this long to delete a topic. */
+  private static final Duration DELETING_MAX = Duration.ofSeconds(15);
+
+  /** Backs topics up. If that fails, they are open again. */
+  CompletableFuture<?> save(
+      SaveTopics task, BiFunction<Set<Integer>, Duration, CompletableFuture<Rounds.Result>> now) {
+    Set<Integer> ids = Set.copyOf(task.getTopicIdsList());
+    Duration max = Duration.ofMillis(task.getWaitMs());
+    if (!task.getClose()) {
+      return now.apply(ids, max);
+    }
+    ClosedTopics closed =
+        ClosedTopics.newBuilder()
+            .addAllTopicIds(task.getTopicIdsList())
+            .setUntilUnixMs(node.time().unixMs() + max.plus(DELETING_MAX).toMillis())
+            .build();
+    return commit(AlterBackup.newBuilder().setClose(closed))
+        .thenCompose(shown -> now.apply(ids, max))
+        .exceptionallyCompose(
+            fault ->
+                commit(AlterBackup.newBuilder().setReopen(closed))
+                    .handle(
+                        (opened, again) -> { // If that has failed too, the closing expires.
+                          throw BackupPeers.rejection(fault);
+                        }));
+  }
+
+  /** Opens topics whose deletion has not followed. The next call repeats a change that fails. */
+  void reopenExpired() {
+    long nowMs = node.time().unixMs();
+    long aheadMs = 4 * DELETING_MAX.toMillis(); // More than that comes from a wrong clock.
+    node.image().backup().getClosedList().stream()
+        .filter(some -> some.getUntilUnixMs() < nowMs || some.getUntilUnixMs() > nowMs + aheadMs)
+        .findFirst()
+        .ifPresent(
+            some -> {
+              var unused = commit(AlterBackup.newBuilder().setReopen(some));
+            });
+  }
+
+  private CompletableFuture<Void> commit(AlterBackup.Builder change) {
+    change.setRun(node.image().backup().getRun());
+    return node.router()
+        .proposeHere(MetadataCommand.newBuilder().setAlterBackup(change).build())
+        .thenComposeAsync(
+            outcome -> node.router().lease().reach(outcome.getRevision()), CommonPool.EXECUTOR);
+  }
+}

@@ -80,6 +80,25 @@ class LogPropertiesTest {
         });
   }
 
+  /** Segments of P0, and imports into a partition that gets no appends. */
+  private static PartitionCommand randomBackupCommand(Random random, int entry) {
+    long run = entry / 100 + random.nextInt(2);
+    long first = 10L * random.nextInt(1 + entry / 10);
+    long from = random.nextInt(1 + entry / 10);
+    PartitionCommand.Builder command =
+        switch (random.nextInt(8)) {
+          case 0 -> LogBackupTest.begin(run, random.nextInt(2));
+          case 1 -> LogBackupTest.end(run - 1);
+          case 2, 3 -> LogBackupTest.batches(from, from + 5, from + random.nextInt(6));
+          case 4 -> LogBackupTest.offsets("g" + random.nextInt(3), "g" + random.nextInt(5));
+          default ->
+              LogBackupTest.segment(
+                  random.nextInt(2), first, first + 10 * random.nextInt(9), random.nextInt(2));
+        };
+    boolean imports = command.hasImportBatches() || command.hasImportOffsets();
+    return command.setPartitionId((imports ? new PartitionId(8, 0) : P0).toLong()).build();
+  }
+
   private static List<RaftGroupCommand> history(long seed) {
     Random random = new Random(seed);
     Map<Integer, Integer> next = new TreeMap<>();
@@ -93,6 +112,12 @@ class LogPropertiesTest {
             case 1, 2 ->
                 Machine.command(
                     timeMs, randomOffsetCommand(random, i), randomOffsetCommand(random, i));
+            case 3 ->
+                Machine.command(
+                    timeMs,
+                    randomBackupCommand(random, i),
+                    randomBackupCommand(random, i),
+                    randomBackupCommand(random, i));
             default -> randomEntry(random, next, timeMs);
           });
     }
@@ -157,8 +182,8 @@ class LogPropertiesTest {
         PartitionId partition = PartitionId.of(command.getPartitionId());
         TreeMap<Long, EventBatch> log = model.getOrDefault(partition, new TreeMap<>());
         AppendOutcome response = outcome.getOutcomes(i);
-        if (command.hasCommittedOffset()) {
-          continue; // CommittedOffsetsTest covers these.
+        if (!command.hasAppend() && !command.hasTrim()) {
+          continue; // CommittedOffsetsTest and LogBackupTest cover these.
         }
         if (command.hasTrim()) {
           long start = starts.getOrDefault(partition, 0L);

@@ -26,7 +26,7 @@ class MetadataPropertiesTest {
     for (int i = 0; i < 300; i++) {
       String name = "t" + random.nextInt(8);
       MetadataCommand.Builder command =
-          switch (random.nextInt(9)) {
+          switch (random.nextInt(11)) {
             case 0 -> Metadata.register(random.nextInt(4), "i" + random.nextInt(2));
             case 1 ->
                 random.nextBoolean()
@@ -50,13 +50,27 @@ class MetadataPropertiesTest {
                     : random.nextInt(3) == 0
                         ? JoinTokenCommandsTest.revoke(name, random.nextInt(4) == 0)
                         : JoinTokenCommandsTest.claim(name, "c" + random.nextInt(2));
+            case 9, 10 -> backup(random, name, i);
             case 6 -> Metadata.prefer(name, random.nextInt(5), 1 + random.nextInt(4));
             default ->
                 Metadata.leads(1 + random.nextInt(3), 1000 + random.nextInt(60), random.nextInt(9));
           };
-      commands.add(command.setTimeUnixMs(i).build());
+      // A run is at least the time of its start. Low times keep it easy to guess.
+      commands.add(command.setTimeUnixMs(command.getAlterBackup().hasStart() ? 0 : i).build());
     }
     return commands;
+  }
+
+  private static MetadataCommand.Builder backup(Random random, String topic, int index) {
+    long run = random.nextInt(2 + index / 150);
+    return switch (random.nextInt(10)) {
+      case 0, 1 -> BackupCommandsTest.start("/" + random.nextInt(2), run);
+      case 2 -> BackupCommandsTest.stop();
+      case 3 -> BackupCommandsTest.accept(run, index);
+      case 4 -> BackupCommandsTest.restore(topic, false);
+      case 5, 6 -> BackupCommandsTest.end(1 + random.nextInt(3));
+      default -> BackupCommandsTest.point(run, random.nextInt(3), index - random.nextInt(20));
+    };
   }
 
   private static StoredTopicSettings settings(Random random) {

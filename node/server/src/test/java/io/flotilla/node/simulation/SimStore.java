@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * data is copied at that moment. One thread writes; others may read concurrently, as the store
  * contract requires.
  */
-final class SimStore implements Store {
+public final class SimStore implements Store {
 
   /** A row as it was before it was written; null = there was none. */
   private static final class Replaced {

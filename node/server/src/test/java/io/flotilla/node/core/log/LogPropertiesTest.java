@@ -82,7 +82,7 @@ class LogPropertiesTest {
 
   /** Segments of P0, and imports into a partition that gets no appends. */
   private static PartitionCommand randomBackupCommand(Random random, int entry) {
-    long run = entry / 100 + random.nextInt(2);
+    int run = entry / 100 + random.nextInt(2);
     long first = 10L * random.nextInt(1 + entry / 10);
     long from = random.nextInt(1 + entry / 10);
     PartitionCommand.Builder command =
@@ -93,7 +93,7 @@ class LogPropertiesTest {
           case 4 -> LogBackupTest.offsets("g" + random.nextInt(3), "g" + random.nextInt(5));
           default ->
               LogBackupTest.segment(
-                  random.nextInt(2), first, first + 10 * random.nextInt(9), random.nextInt(2));
+                  random.nextInt(2), first, first + 10L * random.nextInt(9), random.nextInt(2));
         };
     boolean imports = command.hasImportBatches() || command.hasImportOffsets();
     return command.setPartitionId((imports ? new PartitionId(8, 0) : P0).toLong()).build();

@@ -1,0 +1,38 @@
+package io.flotilla.node.simulation.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.base.Throwables;
+import io.flotilla.node.core.Seeds;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Every point restores what was committed then, under any faults. Each check finds a bug. */
+class BackupSimulationTest {
+  private static final int SEEDS = Boolean.getBoolean("flotilla.night") ? 300 : 4;
+  private static final int MUTANT_SEEDS_MAX = 100;
+
+  @Test
+  void everyPointRestoresWhatWasCommittedThen() {
+    Seeds.some(SEEDS).forEach(seed -> BackupSimulation.run(seed, null));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void eachMutantBreaksItsInvariant(Mutant mutant) {
+    assertThat(LongStream.range(0, MUTANT_SEEDS_MAX).anyMatch(seed -> isFound(seed, mutant)))
+        .isTrue();
+  }
+
+  private static boolean isFound(long seed, Mutant mutant) {
+    try {
+      BackupSimulation.run(seed, mutant);
+      return false;
+    } catch (Invariant.Violation | IllegalStateException e) {
+      return Throwables.getRootCause(e) instanceof Invariant.Violation violation
+          && violation.invariant == mutant.breaks;
+    }
+  }
+}

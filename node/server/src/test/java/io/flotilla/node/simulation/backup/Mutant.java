@@ -1,0 +1,36 @@
+package io.flotilla.node.simulation.backup;
+
+import com.google.common.collect.ImmutableSet;
+
+/** A deliberate bug. The simulation puts it between the production code and its surroundings. */
+enum Mutant {
+  NAMES_ARE_NOT_RANDOM(Invariant.WRITTEN_ONCE, World.Fault.ELECTION, World.Fault.COMMIT),
+  COLLECTS_UNDER_ANOTHER_ID(Invariant.OWN_FOLDER),
+  FAILED_UPLOAD_CLEANS_UP(Invariant.COLLECTOR_DELETES, World.Fault.BUCKET),
+  FOREIGN_POINTS_ARE_IGNORED(Invariant.COPY_IS_KEPT, World.Fault.CLONE),
+  ONLY_THE_NODES_CLOCK_COUNTS(Invariant.WINDOW, World.Fault.CLOCK),
+  SNAPSHOT_STAYS_OPEN(Invariant.SNAPSHOT_CLOSED),
+  FAILED_SEGMENT_IS_LISTED(Invariant.RESTORES, World.Fault.BUCKET),
+  COLLECTOR_GOES_BY_THE_NEWEST_POINT(Invariant.RESTORES),
+  MISSING_ROW_COUNTS_AS_A_GAP(Invariant.SAME_EVENTS, World.Fault.MISSING_ROW),
+  IMPORT_DROPS_A_BATCH(Invariant.SAME_EVENTS),
+  TOMBSTONES_EXPIRE_WITHOUT_A_SEGMENT(Invariant.SAME_KEYS),
+  SEGMENTS_NEVER_BECOME_STALE(Invariant.SAME_KEYS, World.Fault.LOST_SEGMENT),
+  FAILED_GROUP_COUNTS_AS_CURRENT(Invariant.IN_TIME, World.Fault.BUCKET),
+  EACH_GROUP_RUNS_BOTH_STEPS_ALONE(Invariant.OFFSETS_FOLLOW),
+  EVICTS_WITHOUT_READING_BACK(Invariant.EVICTED_IS_READABLE, World.Fault.LOST_SEGMENT),
+  UNREADABLE_BLOCK_COUNTS_AS_EMPTY(Invariant.EVICTED_IS_READABLE, World.Fault.BUCKET),
+  EVICTS_A_COMPACTED_LOG(Invariant.COMPACTED_STAYS_LOCAL),
+  STOP_ENDS_LATER_RUNS_TOO(Invariant.CATCHES_UP, World.Fault.RESTART),
+  SEGMENTS_ARE_NEVER_REWRITTEN(Invariant.ERASED);
+
+  final Invariant breaks;
+
+  /** The only faults of its simulations, so that few seeds find it. */
+  final ImmutableSet<World.Fault> needs;
+
+  Mutant(Invariant breaks, World.Fault... needs) {
+    this.breaks = breaks;
+    this.needs = ImmutableSet.copyOf(needs);
+  }
+}

@@ -1,0 +1,217 @@
+package io.flotilla.node.simulation.backup;
+
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_UNSPECIFIED;
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.node.core.group.ConsumerGroupMachine;
+import io.flotilla.node.core.log.LogReader;
+import io.flotilla.node.core.log.Machine;
+import io.flotilla.node.core.log.PartitionRaftGroupMachine;
+import io.flotilla.node.core.metadata.Metadata;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.MetadataMachine;
+import io.flotilla.node.core.metadata.MetadataReader;
+import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.Coordinators;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.store.Store;
+import io.flotilla.proto.state.v1.AlterBackup;
+import io.flotilla.proto.state.v1.AlterTopic;
+import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.Compact;
+import io.flotilla.proto.state.v1.CreateTopic;
+import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.MetadataOutcome;
+import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.PointWriters;
+import io.flotilla.proto.state.v1.RaftGroupChoice;
+import io.flotilla.proto.state.v1.RaftGroupCommand;
+import io.flotilla.proto.state.v1.RaftGroupOutcome;
+import io.flotilla.proto.state.v1.ReplicaSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The real state machines of a cluster. A command is applied at once. One thread. */
+final class SimCluster {
+  private static final ReplicaSet NODE = Metadata.replicas("1.a");
+
+  /** The first generation of each consumer group that exists. */
+  final Map<String, Long> born = new TreeMap<>();
+
+  private final World world;
+  private final Map<Long, SimLog<PartitionRaftGroupMachine>> logs = new TreeMap<>();
+
+  /** Identifies each Raft group's leadership. It is also the history of its appends. */
+  private final Map<Long, Long> terms = new HashMap<>();
+
+  private SimLog<MetadataMachine> metadata =
+      new SimLog<>(store -> new MetadataMachine(store, image -> {}));
+
+  SimCluster(World world) {
+    this.world = world;
+    change(Metadata.register(1, "a"));
+  }
+
+  /** A cluster on copies of the disks. */
+  SimCluster copy() {
+    SimCluster copy = new SimCluster(world);
+    copy.metadata = metadata.upTo(metadata.size());
+    logs.forEach((number, log) -> copy.logs.put(number, log.upTo(log.size())));
+    copy.born.putAll(born);
+    return copy;
+  }
+
+  MetadataImage image() {
+    return metadata.machine().image();
+  }
+
+  PointWriters writers() {
+    return MetadataReader.pointWriters(metadata.store);
+  }
+
+  /** Throws if the command is rejected. */
+  MetadataOutcome change(MetadataCommand.Builder command) {
+    ByteString entry = command.setTimeUnixMs(++world.nowMs).build().toByteString();
+    MetadataOutcome outcome = Metadata.flat(metadata.apply(entry, MetadataOutcome.parser()));
+    if (outcome.getError() != ERROR_REASON_UNSPECIFIED) {
+      throw new FlotillaException(outcome.getError(), outcome.getMessage());
+    }
+    return outcome;
+  }
+
+  void change(AlterBackup.Builder command) {
+    change(MetadataCommand.newBuilder().setAlterBackup(command));
+  }
+
+  /** A shared Raft group, or a new one. */
+  private RaftGroupChoice place(boolean own) {
+    List<Long> shared =
+        image().groups().values().stream()
+            .filter(group -> !group.exclusive())
+            .map(RaftGroupInfo::group)
+            .toList();
+    boolean isNew = own || shared.isEmpty() || (shared.size() < 3 && world.oneIn(2));
+    return RaftGroupChoice.newBuilder().setRaftGroup(isNew ? 0 : world.anyOf(shared)).build();
+  }
+
+  void create(CreateTopic.Builder topic) {
+    topic.setReplicationFactor(1).addRaftGroups(place(topic.getOwnRaftGroups()));
+    change(Metadata.newTopics(List.of(NODE), topic));
+  }
+
+  void createCoordinators() {
+    create(
+        CreateTopic.newBuilder()
+            .setName(Coordinators.TOPIC)
+            .setPartitions(Coordinators.COUNT)
+            .setOwnRaftGroups(true));
+  }
+
+  void alter(AlterTopic.Builder topic) {
+    TopicInfo now = image().existingTopic(topic.getName(), 0);
+    topic.addOpened(NODE).addRaftGroups(place(requireNonNull(image().group(now, 0)).exclusive()));
+    change(MetadataCommand.newBuilder().setAlterTopic(topic));
+  }
+
+  void delete(TopicInfo topic) {
+    change(Metadata.delete(topic.name(), topic.topicId()));
+    for (int i = 0; i < topic.partitionCount(); i++) {
+      apply(topic.groups().get(i), List.of(Machine.dropOf(topic.partition(i))));
+    }
+  }
+
+  /** The partitions of all topics but the hidden one. */
+  List<PartitionId> partitions() {
+    MetadataImage image = image();
+    return image.groups().values().stream()
+        .flatMap(group -> image.visiblePartitions(group).stream())
+        .toList();
+  }
+
+  TopicInfo topicOf(PartitionId id) {
+    MetadataImage image = image();
+    return requireNonNull(
+        image.isHidden(id.topicId()) ? image.hiddenTopic() : image.topic(id.topicId()));
+  }
+
+  SimLog<PartitionRaftGroupMachine> log(long group) {
+    return logs.computeIfAbsent(group, any -> new SimLog<>(store -> machine(group, store)));
+  }
+
+  SimLog<PartitionRaftGroupMachine> log(PartitionId id) {
+    return log(groupOf(id));
+  }
+
+  long groupOf(PartitionId id) {
+    return topicOf(id).groups().get(id.partition());
+  }
+
+  private static PartitionRaftGroupMachine machine(long group, Store store) {
+    return new PartitionRaftGroupMachine(
+        group,
+        store,
+        (partition, start, end) -> {},
+        place -> new ConsumerGroupMachine(place.number(), store, names -> {}));
+  }
+
+  LogReader reader(PartitionId id) {
+    return new LogReader(log(id).store, id);
+  }
+
+  long term(long group) {
+    return terms.computeIfAbsent(group, any -> world.unique());
+  }
+
+  void elect(long group) {
+    terms.remove(group);
+  }
+
+  AppendOutcome apply(PartitionId id, PartitionCommand.Builder command) {
+    return apply(groupOf(id), List.of(command.setPartitionId(id.toLong()).build())).get(0);
+  }
+
+  List<AppendOutcome> apply(long group, List<PartitionCommand> commands) {
+    RaftGroupCommand entry =
+        RaftGroupCommand.newBuilder()
+            .setTimeUnixMs(world.unixMs())
+            .setHistory(term(group))
+            .addAllCommands(commands)
+            .build();
+    return log(group).apply(entry.toByteString(), RaftGroupOutcome.parser()).getOutcomesList();
+  }
+
+  /** Compacts up to an offset. Tombstones expire as early as the log allows. */
+  void compact(PartitionId id, long upTo) {
+    Compact.Builder step = Compact.newBuilder().setUpToOffset(upTo);
+    step.setTimeUnixMs(world.nowMs).setTombstonesExpireUnixMs(world.nowMs);
+    apply(id, PartitionCommand.newBuilder().setCompact(step));
+  }
+
+  /** A forced recovery from a replica that lacks some entries. */
+  void recover(RaftGroupInfo group) {
+    SimLog<PartitionRaftGroupMachine> log = log(group.group());
+    logs.put(group.group(), log.upTo(log.size() - world.random.nextInt(log.size() / 2 + 1)));
+    elect(group.group());
+    MetadataCommand.Builder command = MetadataCommand.newBuilder();
+    command
+        .getRecoverRaftGroupsBuilder()
+        .addRaftGroupsBuilder()
+        .setRaftGroup(group.group())
+        .setPeer(NODE.getPeers(0))
+        .setRecoveries(group.recoveries() + 1);
+    change(command);
+  }
+
+  /** The same for the metadata. It keeps the node, the coordinators and the first start. */
+  void recoverMetadata() {
+    int recoveries = image().recoveries() + 1;
+    terms.clear();
+    metadata = metadata.upTo(Math.max(3, metadata.size() - world.random.nextInt(10)));
+    change(Metadata.allocate(1).setRecoveries(recoveries));
+  }
+}

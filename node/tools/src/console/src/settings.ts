@@ -14,6 +14,8 @@ export interface Setting {
 export const SETTINGS: Setting[] = [
   { name: 'retention.time', kind: 'time', text: 'Minimum time that events are kept: 7d, unlimited' },
   { name: 'retention.bytes', kind: 'bytes', text: 'Minimum size that is kept of each partition: 10GiB, unlimited' },
+  { name: 'local.time', kind: 'time', text: 'Older events are only in the backup, and stay readable: 6h', unset: 'unlimited' },
+  { name: 'local.bytes', kind: 'bytes', text: 'Size of each partition that stays on the nodes: 10GiB', unset: 'unlimited' },
   { name: 'cleanup', kind: 'cleanup', text: 'By age and size (delete), the last of each key (compact), or both' },
   { name: 'compaction.lag.min', kind: 'time', text: 'Minimum age of an event before it is compacted' },
   { name: 'compaction.lag.max', kind: 'time', text: 'Maximum time that an event waits for compaction' },

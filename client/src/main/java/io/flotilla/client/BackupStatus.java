@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param restorableTo all that was acknowledged before this time is restorable; null if no such
  *     time is known
  * @param clock the metadata leader's time when it responded
- * @param problem why the last round wrote no point; empty: it had no fault
+ * @param problem why the last round wrote no point, or events are not evicted; empty: no fault
  * @param behind the Raft groups that were behind in the last round; at most 100
  * @param collected when old objects were last deleted; null: never
  * @param collectorProblem why old objects are not deleted; empty: they are

@@ -89,6 +89,15 @@ public interface Backups {
   ForeignPoints accept(boolean dryRun);
 
   /**
+   * Frees disk space while the bucket is down. Evicts a topic's uploaded events as far as its
+   * {@code localTime} and {@code localBytes} allow, without reading them back. If the bucket has
+   * lost them, they are gone. Safe to repeat.
+   *
+   * @return the evicted bytes, counted for one replica
+   */
+  long evict(String topic, Duration within);
+
+  /**
    * Begins to restore a topic with its committed offsets. {@link #listRestores} shows the progress.
    * Never overwrites a topic. The new topic rejects calls with RESTORING until it is complete; its
    * retention is then paused. Safe to repeat while the restore runs.

@@ -12,15 +12,27 @@ import org.jspecify.annotations.Nullable;
  * @param leader the leader as last reported; null when none is known
  * @param storedBytes bytes of the retained events on one replica, after compression; null if sizes
  *     were not requested, or if no replica responded
+ * @param evictedBytes the part of that which is only in the backup's bucket
  */
 public record PartitionDescription(
     int partition,
     long raftGroup,
     List<Integer> replicas,
     @Nullable Leader leader,
-    @Nullable Long storedBytes) {
+    @Nullable Long storedBytes,
+    long evictedBytes) {
 
   public PartitionDescription {
     replicas = List.copyOf(replicas);
+  }
+
+  /** The fields of version 0.1. */
+  public PartitionDescription(
+      int partition,
+      long raftGroup,
+      List<Integer> replicas,
+      @Nullable Leader leader,
+      @Nullable Long storedBytes) {
+    this(partition, raftGroup, replicas, leader, storedBytes, 0);
   }
 }

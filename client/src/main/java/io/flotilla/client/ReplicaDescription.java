@@ -12,7 +12,8 @@ package io.flotilla.client;
  * @param highWatermark the first offset it cannot read yet
  * @param lagEvents how many events it is behind the leader
  * @param appliedIndex the Raft index it has applied
- * @param storedBytes bytes of the events that it keeps, after compression
+ * @param storedBytes bytes of the events that it keeps on its disk, after compression
+ * @param evictedBytes bytes of the events that are only in the backup's bucket
  */
 public record ReplicaDescription(
     String topic,
@@ -24,7 +25,34 @@ public record ReplicaDescription(
     long highWatermark,
     long lagEvents,
     long appliedIndex,
-    long storedBytes) {
+    long storedBytes,
+    long evictedBytes) {
+
+  /** The fields of version 0.1. */
+  public ReplicaDescription(
+      String topic,
+      int partition,
+      int nodeId,
+      Role role,
+      long term,
+      long logStartOffset,
+      long highWatermark,
+      long lagEvents,
+      long appliedIndex,
+      long storedBytes) {
+    this(
+        topic,
+        partition,
+        nodeId,
+        role,
+        term,
+        logStartOffset,
+        highWatermark,
+        lagEvents,
+        appliedIndex,
+        storedBytes,
+        0);
+  }
 
   /** The role of a replica in its Raft group. */
   public enum Role {

@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
  * @param backup whether the cluster's backup includes the topic; can only be set at creation
  * @param retentionPaused while true, neither retention nor compaction removes events. A restore
  *     sets it. Setting {@code retentionTime} or {@code retentionBytes} resets it
+ * @param localTime events leave the nodes' disks after this time, once the backup has them. They
+ *     stay readable. 0 to 100 years, or {@link #FOREVER}; not with compaction or without backup
+ * @param localBytes likewise, as long as this many bytes of a partition remain on each replica; 0
+ *     to 1 PiB, or {@link #UNLIMITED}
  * @param kafka what Kafka clients have set and expect to read back, by Kafka's names; it has no
  *     effect. In a change, an empty value removes an entry
  */
@@ -38,6 +42,8 @@ public record TopicSettings(
     @Nullable Integer messageBytesMax,
     @Nullable Boolean backup,
     @Nullable Boolean retentionPaused,
+    @Nullable Duration localTime,
+    @Nullable Long localBytes,
     Map<String, String> kafka) {
 
   /** No time limit: events are not deleted, or not compacted, because of their age. */
@@ -62,7 +68,9 @@ public record TopicSettings(
     COMPRESS,
     MESSAGE_BYTES_MAX,
     BACKUP,
-    RETENTION_PAUSED
+    RETENTION_PAUSED,
+    LOCAL_TIME,
+    LOCAL_BYTES
   }
 
   public TopicSettings {
@@ -86,6 +94,8 @@ public record TopicSettings(
         compactionLagMax,
         compactionDirtyPercent,
         tombstoneRetention,
+        null,
+        null,
         null,
         null,
         null,
@@ -137,6 +147,20 @@ public record TopicSettings(
     return with(Name.RETENTION_PAUSED, paused);
   }
 
+  public TopicSettings withLocalTime(Duration time) {
+    return with(Name.LOCAL_TIME, time);
+  }
+
+  public TopicSettings withLocalBytes(long bytes) {
+    return with(Name.LOCAL_BYTES, bytes);
+  }
+
+  /** Whether old events leave the nodes' disks once the backup has them. */
+  public boolean tiered() {
+    return (localTime != null && !localTime.isNegative())
+        || (localBytes != null && localBytes >= 0);
+  }
+
   private TopicSettings with(Name changed, Object value) {
     return new TopicSettings(
         changed == Name.RETENTION_TIME ? (Duration) value : retentionTime,
@@ -150,6 +174,8 @@ public record TopicSettings(
         changed == Name.MESSAGE_BYTES_MAX ? (Integer) value : messageBytesMax,
         changed == Name.BACKUP ? (Boolean) value : backup,
         changed == Name.RETENTION_PAUSED ? (Boolean) value : retentionPaused,
+        changed == Name.LOCAL_TIME ? (Duration) value : localTime,
+        changed == Name.LOCAL_BYTES ? (Long) value : localBytes,
         kafka);
   }
 
@@ -172,6 +198,8 @@ public record TopicSettings(
       case MESSAGE_BYTES_MAX -> messageBytesMax;
       case BACKUP -> backup;
       case RETENTION_PAUSED -> retentionPaused;
+      case LOCAL_TIME -> localTime;
+      case LOCAL_BYTES -> localBytes;
     };
   }
 }

@@ -174,7 +174,7 @@ class BackupCommandsTest {
     Files.move(bucket, bucket.resolveSibling("unmounted"));
     run(0, "publish orders --value four");
     await().untilAsserted(() -> assertThat(run(0, "backup status")).contains("problem"));
-    assertThat(run(1, "doctor --only BackupBehind --fail-on warn")).contains("wrote no point");
+    assertThat(run(1, "doctor --only BackupBehind --fail-on warn")).contains("the backup fails");
 
     assertThat(run(1, "topic delete orders --yes --timeout 2s")).contains("--skip-backup");
     assertThat(run(0, "topic delete orders --yes --skip-backup")).contains("deleted topic orders");

@@ -16,7 +16,6 @@ import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.ReceivedEvent;
 import io.flotilla.proto.types.v1.StartFrom;
 import io.flotilla.proto.v1.Cleanup;
-import io.flotilla.proto.v1.EvictTopicRequest;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.ListOffsetsRequest;
 import io.flotilla.proto.v1.RestoreState;
@@ -45,8 +44,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(90)
 class TieredStorageTest {
   private static final Duration WEEK = Duration.ofDays(7);
-  private static final FaultyBucket.Requests SEGMENT_READS =
-      (kind, name) -> kind == FaultyBucket.Kind.GET && name.contains("/s-");
 
   @TempDir static Path dir;
   private static BackedCluster cluster;
@@ -84,6 +81,10 @@ class TieredStorageTest {
     cluster.publish("orders", values);
     cluster.start(url, WEEK);
     awaitEmptyDisks("orders");
+  }
+
+  private static boolean readsSegment(FaultyBucket.Kind kind, String name) {
+    return kind == FaultyBucket.Kind.GET && name.contains("/s-");
   }
 
   private static void awaitEmptyDisks(String topic) {
@@ -134,7 +135,8 @@ class TieredStorageTest {
   @Test
   void aLostSegmentIsAnErrorWithItsOffsetsUntilItIsPutBack() throws IOException {
     evict("a", "b");
-    bucket.fail(SEGMENT_READS);
+    bucket.fail(TieredStorageTest::readsSegment);
+    assertThat(offsetAt(StartFrom.START_FROM_LATEST, System.currentTimeMillis())).isEqualTo(2);
     rejected(ERROR_REASON_BUCKET_UNAVAILABLE, () -> offsetAt(StartFrom.START_FROM_TIME, 1));
     Path segment = files(url, "s-").get(0);
     Path aside = Files.move(segment, url.resolve("aside"));
@@ -154,7 +156,7 @@ class TieredStorageTest {
 
   @Test
   void aSegmentThatIsDamagedIsUploadedAgainBeforeItsRowsGo() throws IOException {
-    bucket.hang(SEGMENT_READS);
+    bucket.hang(TieredStorageTest::readsSegment);
     cluster.publish("orders", "a", "b");
     cluster.start(url, WEEK);
     eventually(bucket::waiting, count -> count > 0);
@@ -180,7 +182,7 @@ class TieredStorageTest {
   @Test
   void aReaderWhoseCallsEndBeforeTheBucketAnswersAdvances() {
     evict("a");
-    bucket.delay(SEGMENT_READS, Duration.ofSeconds(1));
+    bucket.delay(TieredStorageTest::readsSegment, Duration.ofSeconds(1));
     FetchRequest fetch = FetchRequest.newBuilder().setTopic("orders").setMaxWaitMs(100).build();
 
     eventually(
@@ -190,23 +192,21 @@ class TieredStorageTest {
 
   @Test
   void anOperatorEvictsWhatCannotBeReadBack() {
-    bucket.fail(SEGMENT_READS);
+    bucket.fail(TieredStorageTest::readsSegment);
     cluster.publish("orders", "a");
     cluster.start(url, WEEK);
     eventually(cluster::status, now -> now.toString().contains("cannot be read back"));
     assertThat(cluster.replicas("orders")).allMatch(one -> one.getEvictedBytes() == 0);
     bucket.fail(ALL);
 
-    assertThat(
-            cluster
-                .backup()
-                .evictTopic(EvictTopicRequest.newBuilder().setTopic("orders").build())
-                .getEvictedBytes())
-        .isPositive();
+    assertThat(cluster.nodes.flotilla(0, "backup", "evict", "orders", "--yes"))
+        .startsWith("evicted");
 
     awaitEmptyDisks("orders");
     bucket.heal();
     assertThat(cluster.values("orders")).containsExactly("0=a");
+    assertThat(cluster.nodes.flotilla(0, "topic", "describe", "orders"))
+        .contains("of which 0 B is local", "local.bytes=0B");
   }
 
   @Test
@@ -241,6 +241,33 @@ class TieredStorageTest {
 
     evict();
     assertThat(cluster.values("orders")).containsExactly("0=a", "1=b", "2=c");
+  }
+
+  @Test
+  @Tag("campaign")
+  void aRebuiltReplicaCopiesNoEvictedEventAndAGroupReadsAll() throws IOException {
+    cluster.publishLarge("orders", 48);
+    evict();
+    cluster.nodes.stop(1);
+    cluster.nodes.wipe(1);
+    cluster.nodes.restart(1);
+    awaitEmptyDisks("orders");
+    bucket.delay(TieredStorageTest::readsSegment, Duration.ofMillis(30));
+
+    assertThat(cluster.events("orders", 0)).hasSize(48);
+    cluster.nodes.flotilla(
+        0,
+        "subscribe",
+        "orders",
+        "--group",
+        "billing",
+        "--from",
+        "earliest",
+        "--max",
+        "48",
+        "-o",
+        "json");
+    assertThat(cluster.committed("billing", "orders")).isEqualTo(48);
   }
 
   @Test

@@ -318,4 +318,26 @@ class KafkaRecordsTest {
       }
     }
   }
+
+  @Test
+  void aConsumerReadsAndSearchesEvictedRecords(@TempDir Path bucket) throws Exception {
+    TopicPartition tiered = new TopicPartition("tiered", 0);
+    try (var admin = cluster.admin()) {
+      var wanted = new org.apache.kafka.clients.admin.NewTopic("tiered", 1, (short) 3);
+      wanted.configs(Map.of("remote.storage.enable", "true", "local.retention.bytes", "0"));
+      admin.createTopics(List.of(wanted)).all().get();
+      send("tiered", values(100));
+      client.admin().backups().start(bucket.toString(), null, Duration.ofMillis(100));
+      await()
+          .until(
+              () ->
+                  client.admin().describeTopic("tiered", true).partitions().get(0).evictedBytes()
+                      > 0);
+      client.admin().backups().stop();
+
+      assertThat(read(List.of(tiered), 100)).isEqualTo(values(100));
+      var found = admin.listOffsets(Map.of(tiered, OffsetSpec.forTimestamp(1)));
+      assertThat(found.partitionResult(tiered).get().offset()).isZero();
+    }
+  }
 }

@@ -37,18 +37,23 @@ public final class BackupChecks {
     }
     BackupStatus status = evidence.status();
     return List.of(
-        behind(status, cluster),
+        behind(status, evidence.tiered(), cluster),
         damaged(status),
         restores(evidence.restores(), status),
         paused(evidence.paused()));
   }
 
-  private static Finding behind(@Nullable BackupStatus status, ClusterDescription cluster) {
+  private static Finding behind(
+      @Nullable BackupStatus status, List<String> tiered, ClusterDescription cluster) {
     if (status == null) {
       return Finding.ok(Check.BACKUP_BEHIND, "no backup; it needs feature level 3");
     }
     Finding.Collector found =
         new Finding.Collector(Check.BACKUP_BEHIND).shownBy("flotilla", "backup", "status");
+    if (!status.running()) {
+      tiered.forEach(
+          topic -> found.warn("topic " + topic + " cannot evict events, because no backup runs"));
+    }
     if (status.url().isEmpty()) {
       return found.orOk("no backup; to start one: flotilla backup start URL");
     }
@@ -57,6 +62,7 @@ public final class BackupChecks {
           "this cluster is a copy of cluster "
               + status.clusterId()
               + ", so its backup is stopped; to start its own: flotilla backup start URL");
+      found.warn("evicted events are read from that cluster's folder, where it may delete them");
     }
     if (!status.running()) {
       return found.orOk("the backup is stopped; to continue: flotilla backup start");
@@ -92,7 +98,7 @@ public final class BackupChecks {
       found.warn(sentence);
     }
     if (!status.problem().isEmpty()) {
-      found.warn("the backup wrote no point: " + status.problem());
+      found.warn("the backup fails: " + status.problem());
     }
     if (late) {
       status.behind().forEach(one -> found.warn(one.what() + ": " + one.why()));

@@ -10,23 +10,27 @@ import org.jspecify.annotations.Nullable;
  *
  * @param status null if the cluster cannot have a backup yet, or did not report it
  * @param paused the open topics whose retention is paused
+ * @param tiered the topics that have local.time or local.bytes
  * @param problem why the cluster did not report; null: it did
  */
 public record BackupEvidence(
     @Nullable BackupStatus status,
     List<Restore> restores,
     List<String> paused,
+    List<String> tiered,
     @Nullable String problem) {
 
   /** A cluster whose version or feature level has no backup. */
-  public static final BackupEvidence NONE = new BackupEvidence(null, List.of(), List.of(), null);
+  public static final BackupEvidence NONE =
+      new BackupEvidence(null, List.of(), List.of(), List.of(), null);
 
   public BackupEvidence {
     restores = List.copyOf(restores);
     paused = List.copyOf(paused);
+    tiered = List.copyOf(tiered);
   }
 
   public static BackupEvidence unknown(String why) {
-    return new BackupEvidence(null, List.of(), List.of(), why);
+    return new BackupEvidence(null, List.of(), List.of(), List.of(), why);
   }
 }

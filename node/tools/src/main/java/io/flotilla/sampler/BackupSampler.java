@@ -25,8 +25,14 @@ public final class BackupSampler {
       return BackupEvidence.unknown("the metadata has no leader");
     }
     try {
+      List<TopicDescription> all = topics.get();
+      List<String> tiered =
+          all.stream()
+              .filter(topic -> topic.settings().tiered())
+              .map(TopicDescription::name)
+              .toList();
       List<String> paused =
-          topics.get().stream()
+          all.stream()
               .filter(
                   topic ->
                       topic.restore().isEmpty()
@@ -34,7 +40,7 @@ public final class BackupSampler {
               .map(TopicDescription::name)
               .toList();
       return new BackupEvidence(
-          admin.backups().describe(), admin.backups().listRestores(), paused, null);
+          admin.backups().describe(), admin.backups().listRestores(), paused, tiered, null);
     } catch (FlotillaClientException e) {
       return e.code().equals("UNIMPLEMENTED")
           ? BackupEvidence.NONE

@@ -59,7 +59,10 @@ public record PartitionSample(
   public long storedBytes() {
     ReplicaDescription leader = leader();
     return leader != null
-        ? leader.storedBytes()
-        : replicas.stream().mapToLong(ReplicaDescription::storedBytes).max().orElse(0);
+        ? leader.storedBytes() + leader.evictedBytes()
+        : replicas.stream()
+            .mapToLong(one -> one.storedBytes() + one.evictedBytes())
+            .max()
+            .orElse(0);
   }
 }

@@ -28,6 +28,7 @@ class BackupChecksTest {
   private String foreignPoint = "";
   private List<String> lost = List.of();
   private long missed;
+  private List<String> tiered = List.of();
   private List<Restore> restores = List.of();
 
   private void expect(Check check, Verdict verdict, String... sentences) {
@@ -50,7 +51,9 @@ class BackupChecksTest {
             lost,
             missed,
             0);
-    assertThat(BackupChecks.all(new BackupEvidence(status, restores, List.of(), null), CLUSTER))
+    assertThat(
+            BackupChecks.all(
+                new BackupEvidence(status, restores, List.of(), tiered, null), CLUSTER))
         .filteredOn(one -> one.check() == check)
         .singleElement()
         .satisfies(
@@ -140,5 +143,13 @@ class BackupChecksTest {
     for (var evidence : List.of(BackupEvidence.NONE, BackupEvidence.unknown("denied"))) {
       assertThat(BackupChecks.all(evidence, CLUSTER)).noneMatch(Finding::wrong);
     }
+  }
+
+  @Test
+  void aTieredTopicNeedsABackupThatRuns() {
+    tiered = List.of("orders");
+    expect(Check.BACKUP_BEHIND, Verdict.OK, "restorable");
+    running = false;
+    expect(Check.BACKUP_BEHIND, Verdict.WARN, "topic orders cannot evict events");
   }
 }

@@ -17,6 +17,7 @@ import io.flotilla.proto.v1.BackUpNowRequest;
 import io.flotilla.proto.v1.BackupServiceGrpc;
 import io.flotilla.proto.v1.BackupServiceGrpc.BackupServiceBlockingStub;
 import io.flotilla.proto.v1.DescribeBackupRequest;
+import io.flotilla.proto.v1.EvictTopicRequest;
 import io.flotilla.proto.v1.ListBackupsRequest;
 import io.flotilla.proto.v1.ListRestoresRequest;
 import io.flotilla.proto.v1.PromoteClusterRequest;
@@ -115,6 +116,13 @@ record BackupCalls(UnaryCalls unary, Duration timeout) implements Backups {
         found.hasNewest() ? BackupWire.point(found.getNewest()) : null,
         found.getTopicsList(),
         BackupWire.time(found.getKeptUntilUnixMs()));
+  }
+
+  @Override
+  public long evict(String topic, Duration within) {
+    Arguments.notNull("topic", topic);
+    var request = EvictTopicRequest.newBuilder().setTopic(topic).build();
+    return idempotent(stub -> stub.evictTopic(request), within).getEvictedBytes();
   }
 
   @Override

@@ -100,6 +100,8 @@ final class TopicWire {
         wire.hasMessageBytesMax() ? (Integer) wire.getMessageBytesMax() : null,
         wire.hasBackup() ? (Boolean) wire.getBackup() : null,
         wire.hasRetentionPaused() ? (Boolean) wire.getRetentionPaused() : null,
+        wire.hasLocalMs() ? Duration.ofMillis(wire.getLocalMs()) : null,
+        wire.hasLocalBytes() ? (Long) wire.getLocalBytes() : null,
         wire.getKafkaSettingsMap());
   }
 
@@ -153,6 +155,12 @@ final class TopicWire {
     if (settings.retentionPaused() != null) {
       wire.setRetentionPaused(settings.retentionPaused());
     }
+    if (settings.localTime() != null) {
+      wire.setLocalMs(ms(settings.localTime()));
+    }
+    if (settings.localBytes() != null) {
+      wire.setLocalBytes(settings.localBytes());
+    }
     return wire.putAllKafkaSettings(settings.kafka()).build();
   }
 
@@ -175,6 +183,8 @@ final class TopicWire {
       case MESSAGE_BYTES_MAX -> "message_bytes_max";
       case BACKUP -> "backup";
       case RETENTION_PAUSED -> "retention_paused";
+      case LOCAL_TIME -> "local_ms";
+      case LOCAL_BYTES -> "local_bytes";
     };
   }
 }

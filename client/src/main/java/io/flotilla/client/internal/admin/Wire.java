@@ -67,7 +67,8 @@ public final class Wire {
                         p.getRaftGroup(),
                         p.getReplicasList(),
                         CallErrors.leader(p.getLeader()),
-                        p.hasStoredBytes() ? p.getStoredBytes() : null))
+                        p.hasStoredBytes() ? p.getStoredBytes() : null,
+                        p.getEvictedBytes()))
             .toList(),
         TopicWire.settings(topic.getSettings()),
         TopicWire.settings(topic.getOwnSettings()),
@@ -238,7 +239,8 @@ public final class Wire {
         replica.getHighWatermark(),
         replica.getLagEvents(),
         replica.getAppliedIndex(),
-        replica.getStoredBytes());
+        replica.getStoredBytes(),
+        replica.getEvictedBytes());
   }
 
   /** Null for 0, which means "none" in the protocol. */

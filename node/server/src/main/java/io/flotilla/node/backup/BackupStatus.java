@@ -8,7 +8,7 @@ import java.util.List;
  *
  * @param fromUnixMs the end of the oldest point; 0 = not known
  * @param toUnixMs all that was acknowledged before this time is restorable; 0 = not known
- * @param problem why the last round wrote no point; empty = it had no fault
+ * @param problem why the last round wrote no point, or events are not evicted; empty = no fault
  * @param behind the Raft groups that were behind in it
  * @param collectorProblem why old objects are not deleted; empty = they are
  * @param lostObjects in words

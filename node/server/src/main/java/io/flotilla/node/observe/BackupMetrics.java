@@ -5,12 +5,15 @@ import io.flotilla.node.backup.RestoreStatus;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.metrics.Metric;
 import io.flotilla.node.metrics.NodeMeters;
+import io.flotilla.node.partition.PartitionSet;
+import io.flotilla.node.partition.ReplicaState;
+import io.flotilla.node.partition.ReplicaStatus;
 import io.flotilla.proto.state.v1.RestoreJob;
 import java.util.List;
 import java.util.function.Supplier;
 
 /** The metrics of the backup and of restores, sampled when they are read. Thread-safe. */
-record BackupMetrics(Backups backups, Supplier<MetadataImage> images) {
+record BackupMetrics(Backups backups, Supplier<MetadataImage> images, PartitionSet partitions) {
 
   private static final double MS_A_SECOND = 1_000;
   private static final String LEADER = " 0 on nodes that do not lead the metadata.";
@@ -56,8 +59,31 @@ record BackupMetrics(Backups backups, Supplier<MetadataImage> images) {
               + " flotilla_backup_lag_seconds for what a promotion would lack."
               + LEADER);
 
+  private static final Metric EVICTED =
+      Metric.gauge(
+          "flotilla_evicted_bytes",
+          "Bytes of events that are only in the bucket, in the partitions that this node leads.");
+  private static final Metric READ =
+      Metric.counter(
+          "flotilla_evicted_read_bytes_total",
+          "Bytes of evicted events that this node has loaded from the bucket for readers.");
+  private static final Metric READ_FAULTS =
+      Metric.counter(
+          "flotilla_evicted_read_errors_total", "Loads of evicted events that have failed.");
+
   static final List<Metric> METRICS =
-      List.of(INTERVAL, LAG, OBJECTS, BYTES, MISSED, LOST, FAILED, STANDBY_LAG);
+      List.of(
+          INTERVAL,
+          LAG,
+          OBJECTS,
+          BYTES,
+          MISSED,
+          LOST,
+          FAILED,
+          STANDBY_LAG,
+          EVICTED,
+          READ,
+          READ_FAULTS);
 
   void register(NodeMeters meters) {
     meters.gauge(
@@ -69,6 +95,15 @@ record BackupMetrics(Backups backups, Supplier<MetadataImage> images) {
     meters.gauge(LOST, () -> backups.status().lostObjects().size());
     meters.gauge(FAILED, () -> restores().stream().filter(RestoreStatus::failed).count());
     meters.gauge(STANDBY_LAG, this::standbyLag);
+    meters.gauge(
+        EVICTED,
+        () ->
+            partitions.replicas().stream()
+                .filter(one -> one.state() == ReplicaState.LEADER)
+                .mapToLong(ReplicaStatus::evictedBytes)
+                .sum());
+    meters.counter(READ, () -> partitions.blocks().loadedBytes());
+    meters.counter(READ_FAULTS, () -> partitions.blocks().faults());
   }
 
   private double lag() {

@@ -55,7 +55,7 @@ public final class MetricsSetup implements AutoCloseable {
   public MetricsSetup(NodeMeters meters, TrafficMeters traffic, MetricSources of) {
     meters.process();
     new NodeMetrics(of).register(meters);
-    new BackupMetrics(of.backups(), of.images()).register(meters);
+    new BackupMetrics(of.backups(), of.images(), of.partitions()).register(meters);
     Latency syncs = meters.latency(SYNC);
     sync = nanos -> syncs.record(nanos, TimeUnit.NANOSECONDS);
     RatisMetrics.listen(listener);

@@ -30,10 +30,10 @@ import org.jspecify.annotations.Nullable;
  * Loads the blocks of evicted segments on its own threads, and keeps them for their readers. No
  * method blocks. Thread-safe; one for each node.
  *
- * <p>A block is <i>held</i> from the start of its load until it is read to its end, or is unused
- * for a moment. It then counts against the share of the user who asked first. A load waits for
- * room, and never displaces a held block. So any number of readers advance. Other blocks stay as
- * long as they fit, the most recently used ones first.
+ * <p>A block is <i>held</i> from the start of its load until it is read to its end, or for two
+ * seconds after the load. It then counts against the share of the user who asked first. A load
+ * waits for room, and never displaces a held block. So any number of readers advance. Other blocks
+ * stay as long as they fit, the most recently used ones first.
  */
 public final class BlockCache implements AutoCloseable {
   private static final int THREADS = 16;
@@ -155,7 +155,6 @@ public final class BlockCache implements AutoCloseable {
   synchronized List<StoredBatch> get(Block block, String user) {
     Entry entry = find(block, user);
     if (entry != null && entry.batches != null) {
-      entry.sinceNanos = time.nanos();
       return entry.batches;
     }
     if (entry != null && entry.fault != null) {
@@ -205,13 +204,13 @@ public final class BlockCache implements AutoCloseable {
   }
 
   private Waiter await(@Nullable Entry entry, Runnable signal) {
-    Runnable own = signal::run; // Each wait is cancelled by itself.
+
     synchronized (this) {
       if (entry == null || entry.loads()) {
         Set<Runnable> signals = entry == null ? refused : entry.signals;
-        signals.add(own);
+        signals.add(signal);
         startTicking();
-        return () -> forget(signals, own);
+        return () -> forget(signals, signal);
       }
     }
     signal.run();

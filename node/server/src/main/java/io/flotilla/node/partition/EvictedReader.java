@@ -1,6 +1,5 @@
 package io.flotilla.node.partition;
 
-import com.google.common.collect.Iterables;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.core.log.EvictedBlocks;
 import io.flotilla.node.core.log.LogReader;
@@ -40,7 +39,8 @@ final class EvictedReader implements EvictedBlocks {
   /** See {@link LogReader#read}. */
   List<StoredBatch> batches(long from, long end, int maxBytes) {
     List<StoredBatch> batches = log.read(from, end, maxBytes);
-    reached(batches.isEmpty() ? Long.MAX_VALUE : BatchOffsets.next(Iterables.getLast(batches)));
+    reached(
+        batches.isEmpty() ? Long.MAX_VALUE : BatchOffsets.next(batches.get(batches.size() - 1)));
     return batches;
   }
 
@@ -54,7 +54,7 @@ final class EvictedReader implements EvictedBlocks {
     }
     try {
       List<StoredBatch> batches = cache.get(block, user);
-      lastEnd = BatchOffsets.next(Iterables.getLast(batches));
+      lastEnd = BatchOffsets.next(batches.get(batches.size() - 1));
       return batches;
     } finally {
       if ((!searches || blocks > SEARCH_BLOCKS) && cache.takeFirstUse(block.key())) {

@@ -39,6 +39,10 @@ public final class BackupCommands {
             "verify",
             "Reads and checks all that a restore would read.",
             () -> new BackupVerifyCommand())
+        .with(
+            "evict",
+            "Frees disk space of a tiered topic while the bucket is down.",
+            () -> new BackupEvictCommand())
         .with("stop", "Stops the backup. What it has saved stays.", () -> new BackupStopCommand())
         .with(
             "accept",

@@ -25,7 +25,8 @@ record StatusOutput(
         @Nullable Instant restorableTo,
     @Doc("The time since restorable_to, by the cluster's clock; null if not known.")
         @Nullable Long lagMs,
-    @Doc("Why the last round wrote no point; empty if it had no fault.") String problem,
+    @Doc("Why no point was written, or events are not evicted; empty without a fault.")
+        String problem,
     @Doc("The Raft groups that were behind in the last round; at most 100.") List<Behind> behind,
     @Doc("When old objects were last deleted; null: never.") @Nullable Instant collected,
     @Doc("Why old objects are not deleted; empty if they are.") String collectorProblem,

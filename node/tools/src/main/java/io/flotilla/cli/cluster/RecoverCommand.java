@@ -5,12 +5,15 @@ import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Doc;
+import io.flotilla.cli.output.Json;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
+import io.flotilla.client.BackupStatus;
 import io.flotilla.client.ClusterRecovery;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.FlotillaClientException;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -88,6 +91,9 @@ final class RecoverCommand extends ClusterAction<RecoverCommand.Output> {
   @Option(names = "--dry-run", description = "Shows what may be lost; then exits with 3.")
   boolean dryRun;
 
+  /** How to get events back that only the backup has. */
+  private List<String> inBackup = List.of();
+
   @Override
   protected String intent() {
     return "recover the cluster";
@@ -96,6 +102,9 @@ final class RecoverCommand extends ClusterAction<RecoverCommand.Output> {
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) throws IOException {
     ClusterRecovery plan = client.admin().recoverCluster(List.of(), true);
+    if (!plan.isEmpty()) {
+      inBackup = inBackup(plan, client);
+    }
     boolean asks = !dryRun && givenUp.isEmpty() && !plan.isEmpty();
     if (asks) {
       givenUp = ask(plan, printer.terminal());
@@ -106,6 +115,43 @@ final class RecoverCommand extends ClusterAction<RecoverCommand.Output> {
     }
     printer.one(Output.of(plan, recovers), reply -> text(reply, !asks));
     return dryRun && !plan.isEmpty() ? ExitCode.WOULD_CHANGE : ExitCode.DONE;
+  }
+
+  /**
+   * A point up to now has the last manifest of each lost partition. Later points have the
+   * survivor's events instead. This does not use the bucket.
+   */
+  private static List<String> inBackup(ClusterRecovery plan, FlotillaClient client) {
+    Instant now = Instant.now();
+    String intro = "If the cluster has a backup, that may have more events.";
+    if (plan.metadataNode() == null) { // Otherwise nobody knows the status.
+      BackupStatus status;
+      try {
+        status = client.admin().backups().describe();
+      } catch (FlotillaClientException noBackupOrNoRight) {
+        return List.of();
+      }
+      if (status.url().isEmpty()) {
+        return List.of();
+      }
+      now = status.clock();
+      Instant whole = status.restorableTo();
+      intro =
+          "The backup may have more events"
+              + (whole == null ? "." : ": it has all up to " + Json.time(whole) + ".");
+    }
+    String at = Json.time(now);
+    List<String> lines =
+        new ArrayList<>(List.of(intro + " After the recovery, restore them with:"));
+    plan.partitions().stream()
+        .map(ClusterRecovery.Copy::topic)
+        .distinct()
+        .forEach(
+            topic ->
+                lines.add(
+                    "  flotilla topic restore %s --at %s --partial --as %1$s-lost"
+                        .formatted(topic, at)));
+    return plan.partitions().isEmpty() ? List.of() : lines;
   }
 
   private List<Integer> ask(ClusterRecovery plan, Terminal terminal) throws IOException {
@@ -188,6 +234,7 @@ final class RecoverCommand extends ClusterAction<RecoverCommand.Output> {
       lines.add("New events get their offsets. A reader that is past END gets HISTORY_LOST.");
       lines.add("If a program saves only an offset, set that back to END at most.");
     }
+    lines.addAll(inBackup);
     if (reply.consumerGroupsAffected()) {
       lines.add("Consumer groups may lose their members, and a deleted group may come back.");
       lines.add("Members that join again continue from the committed offsets.");

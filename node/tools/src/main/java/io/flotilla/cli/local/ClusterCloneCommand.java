@@ -50,7 +50,8 @@ public final class ClusterCloneCommand extends Action<ClusterCloneCommand.Cloned
         new Cloned(id),
         "the new cluster id is " + id,
         "give the copies their own addresses in cluster.nodes, and start them",
-        "if they advertise the original's Kafka addresses, change those, too");
+        "if they advertise the original's Kafka addresses, change those, too",
+        "evicted events stay in the original's backup, where it may delete them");
     return ExitCode.DONE;
   }
 }

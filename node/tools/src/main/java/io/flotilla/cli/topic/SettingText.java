@@ -30,7 +30,8 @@ final class SettingText {
           + " compaction.dirty.percent=50, tombstone.retention=1d. compress=false: do not compress"
           + " batches that arrive uncompressed. message.bytes.max=100KiB: the largest event."
           + " backup=false: leave the topic out of the backup, only at creation."
-          + " retention.paused=true: remove no events. Repeatable.";
+          + " retention.paused=true: remove no events. local.time=6h, local.bytes=10GiB: keep only"
+          + " that much on the nodes, and older events only in the backup. Repeatable.";
 
   private static final String UNLIMITED = "unlimited";
   private static final Pattern SIZE = Pattern.compile("(\\d{1,15})(B|KiB|MiB|GiB|TiB)?");
@@ -74,6 +75,8 @@ final class SettingText {
     return switch (name) {
       case RETENTION_TIME -> settings.withRetentionTime(time(name, text));
       case RETENTION_BYTES -> settings.withRetentionBytes(bytes(name, text, Long.MAX_VALUE));
+      case LOCAL_TIME -> settings.withLocalTime(time(name, text));
+      case LOCAL_BYTES -> settings.withLocalBytes(bytes(name, text, Long.MAX_VALUE));
       case CLEANUP -> settings.withCleanup(cleanup(text));
       case COMPACTION_LAG_MIN -> settings.withCompactionLagMin(time(name, text));
       case COMPACTION_LAG_MAX -> settings.withCompactionLagMax(time(name, text));
@@ -134,7 +137,7 @@ final class SettingText {
   }
 
   private static long bytes(Name name, String text, long max) {
-    if (name == Name.RETENTION_BYTES && text.equals(UNLIMITED)) {
+    if (name != Name.MESSAGE_BYTES_MAX && text.equals(UNLIMITED)) {
       return TopicSettings.UNLIMITED;
     }
     Matcher size = SIZE.matcher(text);
@@ -164,6 +167,9 @@ final class SettingText {
     Object value = settings.get(name);
     if (name == Name.MESSAGE_BYTES_MAX) {
       return value instanceof Integer bytes ? text(bytes.longValue()) : "batch.max-bytes";
+    }
+    if (value == null && (name == Name.LOCAL_TIME || name == Name.LOCAL_BYTES)) {
+      return UNLIMITED;
     }
     if (value instanceof Duration time) {
       return text(time);

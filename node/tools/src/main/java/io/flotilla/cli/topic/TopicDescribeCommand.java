@@ -101,7 +101,8 @@ final class TopicDescribeCommand extends WatchableAction<TopicDetail> {
         partition.leader() == null ? null : partition.leader().term(),
         starts.get(partition.partition()),
         ends.get(partition.partition()),
-        partition.storedBytes());
+        partition.storedBytes(),
+        partition.evictedBytes());
   }
 
   private List<String> text(TopicDetail topic, boolean wide) {
@@ -118,13 +119,15 @@ final class TopicDescribeCommand extends WatchableAction<TopicDetail> {
             + Text.count(topic.replicationFactor(), "replica")
             + " each");
     Long bytes = topic.storedBytes();
+    long evicted = topic.partitions().stream().mapToLong(PartitionRow::evictedBytes).sum();
     lines.add(
         "stored    "
             + (bytes == null
                 ? "not known: a partition has no replica that responds"
                 : Text.bytes(bytes)
+                    + (evicted > 0 ? ", of which " + Text.bytes(bytes - evicted) + " is local" : "")
                     + ", "
-                    + Text.bytes(bytes * topic.replicationFactor())
+                    + Text.bytes((bytes - evicted) * topic.replicationFactor())
                     + " with all replicas"));
     lines.add("created   " + Text.time(topic.created(), utc()));
     for (TopicDetail.SettingRow setting : topic.settings()) {
@@ -143,6 +146,9 @@ final class TopicDescribeCommand extends WatchableAction<TopicDetail> {
             .number("END", PartitionRow::end)
             .number("EVENTS", TopicDescribeCommand::events)
             .number("SIZE", row -> Text.bytesOrNone(row.storedBytes()));
+    if (evicted > 0) {
+      table = table.number("EVICTED", row -> Text.bytes(row.evictedBytes()));
+    }
     lines.addAll(table.render(topic.partitions(), wide));
     return lines;
   }

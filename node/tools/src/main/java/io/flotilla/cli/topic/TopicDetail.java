@@ -38,5 +38,6 @@ record TopicDetail(
       @Doc("The first retained offset; null if no node reported it.") @Nullable Long logStart,
       @Doc("The offset that the next event gets; null if no node reported it.") @Nullable Long end,
       @Doc("Bytes of its events on one replica, after compression; null if not known.")
-          @Nullable Long storedBytes) {}
+          @Nullable Long storedBytes,
+      @Doc("The part of that which is only in the backup's bucket.") long evictedBytes) {}
 }

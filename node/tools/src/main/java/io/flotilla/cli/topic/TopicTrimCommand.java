@@ -13,6 +13,7 @@ import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.Admin;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.PartitionDescription;
 import io.flotilla.client.PartitionTrim;
 import io.flotilla.client.StartPosition;
 import io.flotilla.search.OffsetRange;
@@ -102,6 +103,9 @@ final class TopicTrimCommand extends ClusterAction<List<TopicTrimCommand.Row>> {
     }
     List<Row> plan = plan(client.admin());
     long events = plan.stream().mapToLong(Row::events).sum();
+    if (events > 0) {
+      noteEvicted(client.admin(), terminal);
+    }
     if (!dryRun && events > 0) {
       if (!yes) {
         terminal.note(
@@ -124,6 +128,26 @@ final class TopicTrimCommand extends ClusterAction<List<TopicTrimCommand.Row>> {
     printer.list(plan, table, "topic " + name + " has no partitions");
     noteHowToUndo(plan, terminal);
     return dryRun && events > 0 ? ExitCode.WOULD_CHANGE : ExitCode.DONE;
+  }
+
+  /**
+   * An operator who trims because a disk is full must know that the oldest events take no space.
+   */
+  private void noteEvicted(Admin admin, Terminal terminal) {
+    long all = 0;
+    long evicted = 0;
+    for (PartitionDescription one : admin.describeTopic(name, true).partitions()) {
+      if (one.storedBytes() != null
+          && (partitions.isEmpty() || partitions.contains(one.partition()))) {
+        all += one.storedBytes();
+        evicted += one.evictedBytes();
+      }
+    }
+    if (evicted > 0) {
+      terminal.note(
+          "Of %s, the newest %s are on the nodes. Trimming older events frees no disk space."
+              .formatted(Text.bytes(all), Text.bytes(all - evicted)));
+    }
   }
 
   private List<Row> plan(Admin admin) {

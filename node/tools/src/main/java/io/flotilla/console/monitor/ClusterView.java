@@ -96,6 +96,7 @@ public final class ClusterView {
         all.status(),
         all.restores(),
         all.paused().stream().filter(mask::shows).toList(),
+        all.tiered().stream().filter(mask::shows).toList(),
         all.problem());
   }
 

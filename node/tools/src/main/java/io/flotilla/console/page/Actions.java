@@ -260,6 +260,8 @@ public final class Actions {
           switch (setting(field.getKey())) {
             case RETENTION_TIME -> settings.withRetentionTime(time);
             case RETENTION_BYTES -> settings.withRetentionBytes(value.asLong());
+            case LOCAL_TIME -> settings.withLocalTime(time);
+            case LOCAL_BYTES -> settings.withLocalBytes(value.asLong());
             case CLEANUP -> settings.withCleanup(cleanup(value.asText()));
             case COMPACTION_LAG_MIN -> settings.withCompactionLagMin(time);
             case COMPACTION_LAG_MAX -> settings.withCompactionLagMax(time);

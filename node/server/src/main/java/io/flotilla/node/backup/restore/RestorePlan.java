@@ -1,8 +1,10 @@
 package io.flotilla.node.backup.restore;
 
 import io.flotilla.node.core.metadata.MetadataLimits;
+import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.proto.state.v1.CatalogTopic;
 import io.flotilla.proto.state.v1.RestoreJob;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.text.DisplayFormat;
 import java.util.List;
 import java.util.Objects;
@@ -84,9 +86,20 @@ public record RestorePlan(RestoreJob job, SavedCluster saved, List<CatalogTopic>
     RestoreJob.Builder job = RestoreJob.newBuilder();
     int nodes = TopicSync.nodes(target.image());
     long onDisks = 0;
+    boolean evicts = target.image().backup().getRunning();
+    boolean needsBackup = false;
     for (CatalogTopic topic : topics) {
       long bytes = saved.bytes(topic);
       job.setBytes(job.getBytes() + bytes);
+      boolean tiered = TopicInfo.evicts(topic.getSettings());
+      needsBackup |= tiered && !evicts;
+      StoredTopicSettings settings = topic.getSettings();
+      if (tiered && evicts && settings.hasLocalBytes() && settings.getLocalBytes() >= 0) {
+        bytes = Math.min(bytes, settings.getLocalBytes() * topic.getPartitions());
+      } else if (tiered && evicts) {
+        bytes =
+            0; // Its old events leave while it is imported. The size of the others is not known.
+      }
       onDisks += bytes * Math.min(nodes, topic.getReplicationFactor());
     }
     long fewer = topics.stream().filter(topic -> topic.getReplicationFactor() > nodes).count();
@@ -101,6 +114,9 @@ public record RestorePlan(RestoreJob job, SavedCluster saved, List<CatalogTopic>
       job.addWarnings(
           "the replicas need %s, and the disks have room for %s: the restore waits when one is full"
               .formatted(DisplayFormat.bytes(onDisks), DisplayFormat.bytes(target.spareBytes())));
+      if (needsBackup) {
+        job.addWarnings("tiered topics need less room if this cluster's own backup runs");
+      }
     }
     if (saved.catalog().getBatchBytesMax() > context.batchBytesMax()) {
       job.addWarnings(

@@ -64,9 +64,7 @@ public record LeaderOffsetCalls(Router router, Time time) {
       case START_FROM_EARLIEST -> CompletableFuture.completedFuture(partition.logStartOffset());
       case START_FROM_OFFSET -> CompletableFuture.completedFuture(initial.getOffset());
       case START_FROM_LATEST, START_FROM_TIME ->
-          context
-              .compute(partition.end(), end -> search(partition, claim, initial, end, context))
-              .thenCompose(found -> found);
+          context.compose(partition.end(), end -> search(partition, claim, initial, end, context));
       case START_FROM_UNSPECIFIED, UNRECOGNIZED ->
           throw FlotillaException.invalid("a claim must say where to begin");
     };

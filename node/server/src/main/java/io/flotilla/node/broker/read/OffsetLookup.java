@@ -75,9 +75,7 @@ final class OffsetLookup {
               call.onLeaders(
                   missing,
                   led ->
-                      context
-                          .compute(led.end(), end -> responseFor(led, position, end, context))
-                          .thenCompose(listed -> listed),
+                      context.compose(led.end(), end -> responseFor(led, position, end, context)),
                   (node, ids) -> there(node, topic, ids, position, context));
           return PeerCalls.all(
               asked.values().stream()

@@ -93,10 +93,9 @@ final class RecordOffsets {
 
   private CompletableFuture<Answer> here(Partition led, long timeMs) {
     return context
-        .compute(
+        .compose(
             CompletableFuture.completedFuture(led),
             same -> context.lookups(led).firstAtOrAfter(timeMs, context))
-        .thenCompose(found -> found)
         .thenApply(
             found ->
                 found.map(hit -> new Answer(hit.offset(), hit.timestampMs(), null)).orElse(NONE));

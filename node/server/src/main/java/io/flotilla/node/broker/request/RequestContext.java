@@ -100,15 +100,20 @@ public record RequestContext(
    * call has ended.
    */
   public <A, B> CompletableFuture<B> compute(CompletableFuture<A> after, Function<A, B> work) {
-    return after.thenApplyAsync(
-        value -> {
-          if (account.isOver()) {
-            throw new FlotillaException(
-                ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED, "the call has ended");
-          }
-          return work.apply(value);
-        },
-        account);
+    return after.thenApplyAsync(value -> work.apply(unlessOver(value)), account);
+  }
+
+  /** Like {@link #compute}, for work that may have to wait. */
+  public <A, B> CompletableFuture<B> compose(
+      CompletableFuture<A> after, Function<A, CompletableFuture<B>> work) {
+    return after.thenComposeAsync(value -> work.apply(unlessOver(value)), account);
+  }
+
+  private <A> A unlessOver(A value) {
+    if (account.isOver()) {
+      throw new FlotillaException(ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED, "the call has ended");
+    }
+    return value;
   }
 
   /**

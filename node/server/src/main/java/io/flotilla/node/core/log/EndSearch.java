@@ -2,6 +2,7 @@ package io.flotilla.node.core.log;
 
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
@@ -21,9 +22,10 @@ final class EndSearch {
     this.log = log;
     this.timeMs = timeMs;
     this.end = end;
+    PartitionState state = log.state();
     EvictedPart.Range range =
-        EvictedPart.contains(log.state(), from)
-            ? log.evicted().around(timeMs, from, end)
+        EvictedPart.contains(state, from)
+            ? log.evicted().around(timeMs, from, end, state)
             : new EvictedPart.Range(from, end);
     this.low = range.from();
     this.high = range.end();

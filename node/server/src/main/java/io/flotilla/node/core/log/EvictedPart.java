@@ -53,7 +53,11 @@ public record EvictedPart(View view, KeyPrefix place, EvictedBlocks blocks) {
   record Range(long from, long end) {}
 
   /** Narrows a search for an append time down to two marks, so that it needs few blocks. */
-  Range around(long timeMs, long from, long end) {
+  Range around(long timeMs, long from, long end, PartitionState state) {
+    if (state.getLastAppendTimeUnixMs() < timeMs) {
+      return new Range(
+          Math.max(from, end), end); // A new reader at the end must not need the bucket.
+    }
     long low = from;
     long high = end;
     for (long unknown = end; low + 1 < unknown; ) {

@@ -192,7 +192,10 @@ public final class LogReader {
     long from = searchStart(timestampMs);
     PartitionState state = state();
     if (EvictedPart.contains(state, from) && state.getClockAheadBelowOffset() == 0) {
-      from = evicted.around(timestampMs, from, end).from(); // No event is later than its append.
+      from =
+          evicted
+              .around(timestampMs, from, end, state)
+              .from(); // No event is later than its append.
     }
     TimeSearch search = new TimeSearch(this, view, place, limits, heap, from, end);
     return () -> search.firstAtOrAfter(timestampMs);

@@ -141,7 +141,7 @@ record TopicConfigs(int batchBytesMax) {
     return switch (setting.name()) {
       case TopicSetting.MESSAGE_BYTES -> String.valueOf(batchBytesMax);
       case TopicSetting.IN_SYNC -> String.valueOf(majority(replicas));
-      default -> setting.field() == null ? setting.byDefault() : ofField(defaults, setting);
+      default -> setting.byDefault() != null ? setting.byDefault() : ofField(defaults, setting);
     };
   }
 

@@ -51,7 +51,7 @@ public record TopicSetting(
   private static final String FLUSHED = "None: a write is on disk before it is acknowledged.";
   private static final String AS_SENT = "None: Kafka consumers get batches as they were sent.";
   private static final String UNCHECKED = "None: timestamps are not compared with the clock.";
-  private static final String LOCAL = "None: there is no remote storage.";
+  private static final String LOCAL = "None: the cluster's backup is the remote storage.";
   private static final String UNTHROTTLED = "None: there are no throttles for single replicas.";
 
   /**
@@ -163,14 +163,8 @@ public record TopicSetting(
             "log.message.timestamp.type",
             "`LogAppendTime` is refused.",
             null),
-        new TopicSetting(
-            "remote.storage.enable",
-            BOOLEAN,
-            only(false, "there is no remote storage"),
-            "false",
-            "",
-            "`true` is refused.",
-            null),
+        local("ms", "time", CatalogApi.MS_MAX),
+        local("bytes", "bytes", CatalogApi.BYTES_MAX),
         new TopicSetting(
             "unclean.leader.election.enable",
             BOOLEAN,
@@ -208,8 +202,7 @@ public record TopicSetting(
         kept("message.timestamp.before.max.ms", LONG, Range.atLeast(0), FOREVER, UNCHECKED),
         kept("message.timestamp.after.max.ms", LONG, Range.atLeast(0), FOREVER, UNCHECKED),
         kept("message.timestamp.difference.max.ms", LONG, Range.atLeast(0), null, UNCHECKED),
-        kept("local.retention.ms", LONG, Range.atLeast(-2), "-2", LOCAL),
-        kept("local.retention.bytes", LONG, Range.atLeast(-2), "-2", LOCAL),
+        kept("remote.storage.enable", BOOLEAN, ANY, "false", LOCAL),
         kept("remote.log.copy.disable", BOOLEAN, ANY, "false", LOCAL),
         kept("remote.log.delete.on.disable", BOOLEAN, ANY, "false", LOCAL),
         kept("leader.replication.throttled.replicas", LIST, ANY, "", UNTHROTTLED),
@@ -224,6 +217,18 @@ public record TopicSetting(
       String effect,
       Field field) {
     return new TopicSetting(name, type, valid, null, synonym, effect, field);
+  }
+
+  /** Kafka's -2 means "as the retention", and then nothing is evicted. */
+  private static TopicSetting local(String unit, String ours, long max) {
+    return new TopicSetting(
+        "local.retention." + unit,
+        LONG,
+        Range.atLeast(-2),
+        "-2",
+        "",
+        "Our `local." + ours + "`. It needs a running backup, but no `remote.storage.enable`.",
+        field("local_" + unit, limit(0, max), same -> same));
   }
 
   private static TopicSetting kept(

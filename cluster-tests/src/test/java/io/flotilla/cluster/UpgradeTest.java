@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_FEATURE_LEVEL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.net.HostAndPort;
@@ -7,18 +8,28 @@ import io.flotilla.cli.Main;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.client.FeatureLevels;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.cluster.check.Checker;
+import io.flotilla.cluster.check.History;
 import io.flotilla.cluster.check.Write.Outcome;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.Build;
+import io.flotilla.cluster.harness.Restoring;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.monitoring.Scrape;
 import io.flotilla.cluster.sabotage.Saboteur;
 import io.flotilla.cluster.workload.KafkaClients;
+import io.flotilla.cluster.workload.Rejection;
+import io.flotilla.cluster.workload.ReplicaDump;
 import io.flotilla.cluster.workload.Seeds;
 import io.flotilla.cluster.workload.Verdict;
 import io.flotilla.cluster.workload.Workload;
 import io.flotilla.node.model.FeatureLevel;
+import io.flotilla.proto.types.v1.ReceivedEvent;
+import io.flotilla.proto.v1.BackUpNowRequest;
+import io.flotilla.proto.v1.BackupServiceGrpc;
+import io.flotilla.proto.v1.RestoreClusterRequest;
+import io.flotilla.proto.v1.StartBackupRequest;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -168,6 +179,43 @@ class UpgradeTest {
     }
   }
 
+  /** Asks a node of this build, whichever version leads the metadata. */
+  private void assertBackupIsRefused(TestCluster cluster, int node) {
+    var backup = BackupServiceGrpc.newBlockingStub(cluster.wire(node).channel());
+    String url = folder.resolve("backup").toString();
+    RestoreClusterRequest.Builder restore = RestoreClusterRequest.newBuilder();
+    restore.getSourceBuilder().setUrl(url);
+    List<Runnable> calls =
+        List.of(
+            () -> backup.startBackup(StartBackupRequest.newBuilder().setUrl(url).build()),
+            () -> backup.backUpNow(BackUpNowRequest.getDefaultInstance()),
+            () -> backup.restoreCluster(restore.build()));
+    for (Runnable call : calls) {
+      Rejection refused = Rejection.of(call);
+      assertThat(refused.reason()).as("%s", refused).isEqualTo(ERROR_REASON_FEATURE_LEVEL);
+      assertThat(refused.message()).contains("needs feature level 3");
+    }
+    assertThat(Path.of(url)).doesNotExist();
+  }
+
+  /** The first backup of the cluster has the events and the commit that the last release wrote. */
+  private void backUpAndRestore(TestCluster cluster, History orders) {
+    String url = folder.resolve("backup").toString();
+    run(cluster, 0, "", "backup", "start", url);
+    run(cluster, 0, "", "backup", "now");
+    List<ReceivedEvent> letters = ReplicaDump.read(cluster.wire(1), "letters", 0);
+    cluster.killAll();
+    try (TestCluster next = TestCluster.of(1).start();
+        FlotillaClient client = FlotillaClient.connect(next.servers())) {
+      new Restoring(client.admin().backups(), SOON).cluster(url);
+
+      ReplicaDump.recordRestored(next::wire, "orders", orders);
+      assertThat(Checker.check(orders)).isEmpty();
+      assertThat(ReplicaDump.read(next.wire(1), "letters", 0)).isEqualTo(letters);
+      assertThat(client.admin().committedOffsets("archive", "letters").get(0).offset()).isOne();
+    }
+  }
+
   @Test
   void theLastReleaseIsUpgradedInTurnAndKeepsItsEventsCommitsAndClients() throws Exception {
     if (RELEASED.isEmpty()) {
@@ -183,11 +231,13 @@ class UpgradeTest {
       awaitReleasedNodes(cluster, 3);
       run(cluster, 0, "", "publish", "letters", "--value", "alpha");
       assertThat(runReleased(cluster, readNext)).contains("alpha");
+      run(cluster, 0, "alpha", readNext.replace("post", "archive").split(" ", -1));
 
       long seed = Seeds.next("UpgradeTest");
       try (Workload workload = Workload.start(cluster.servers(), "orders", 2, seed)) {
         workload.awaitAcknowledged(SOME, SOON);
         restart(cluster, 1, build(NEWER));
+        assertBackupIsRefused(cluster, 1);
         workload.awaitAcknowledged(SOME, SOON);
         restart(cluster, 1, released);
         workload.awaitAcknowledged(SOME, SOON);
@@ -203,6 +253,7 @@ class UpgradeTest {
             SOON,
             () -> features(cluster).supported() == FeatureLevel.newest());
         assertKafkaPortIsClosed(cluster, 3);
+        run(cluster, 1, "cluster upgrade", "backup", "start", folder.toString());
         run(cluster, 0, "", "cluster", "upgrade");
 
         String beta =
@@ -211,9 +262,9 @@ class UpgradeTest {
         assertThat(runReleased(cluster, readNext)).contains("beta").doesNotContain("alpha");
         assertThat(writeAndReadWithKafka(cluster, "gamma")).containsExactly("alpha", beta, "gamma");
         workload.awaitAcknowledged(SOME, SOON);
-        assertThat(Verdict.sound(cluster, workload).writes())
-            .filteredOn(write -> write.outcome() != Outcome.OK)
-            .isEmpty();
+        History orders = Verdict.sound(cluster, workload);
+        assertThat(orders.writes()).filteredOn(write -> write.outcome() != Outcome.OK).isEmpty();
+        backUpAndRestore(cluster, orders);
       }
     }
   }
@@ -244,6 +295,7 @@ class UpgradeTest {
         awaitMetrics(cluster, OLDER, NEWER);
         run(cluster, 1, "FEATURE_LEVEL", "topic", "alter", "orders", "--set", "compress=false");
         run(cluster, 1, "FEATURE_LEVEL", "topic", "alter", "orders", "--reset", "compress");
+        assertBackupIsRefused(cluster, 1);
         run(cluster, 3, "Nothing changed.", "cluster", "upgrade", "--dry-run");
         run(cluster, 0, "can be used now", "cluster", "upgrade");
         awaitMetrics(cluster, NEWER, NEWER);

@@ -69,6 +69,8 @@ final class BackupFigures {
     all.put("backup-standby", this::standby);
     all.put("backup-requests", this::requests);
     all.put("backup-topics", this::restoreTopics);
+    all.put("backup-evicted", new TierFigures(bench)::read);
+    all.put("backup-move", new TierFigures(bench)::move);
     return all;
   }
 

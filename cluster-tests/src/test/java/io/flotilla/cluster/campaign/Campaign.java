@@ -11,6 +11,7 @@ import io.flotilla.cluster.harness.TestBucket;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.FullLoad;
 import io.flotilla.cluster.workload.Target;
+import io.flotilla.cluster.workload.TieredLoad;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -149,24 +150,34 @@ final class Campaign {
     // Kafka's clients double the load. Nodes that are saturated need minutes to catch up.
     Target target = new Target(topic, PARTITIONS, cluster.hasKafka() ? 2 * pause : pause);
     FullLoad load = FullLoad.start(cluster, target, random.nextLong());
-    try (load) {
+    try (load;
+        TieredLoad tiered =
+            backup == null ? null : new TieredLoad(cluster, topic + "-tiered", seed)) {
       TestBucket bucket = backup == null ? null : backup.bucket();
       Stage stage = new Stage(cluster, load, topic, PARTITIONS, random, kills, calms, bucket);
       List<Violation> stuck = new ArrayList<>();
       Duration caughtUp = Duration.ZERO;
       try {
-        caughtUp = hurt(rounds, load, stage);
-        if (backup != null && first != null) {
+        caughtUp = hurt(rounds, load, tiered, stage);
+        if (backup != null && first != null && tiered != null) {
+          History evicted = tiered.record();
+          stuck.addAll(Checker.check(evicted));
+          last.put(tiered.topic(), evicted);
           backup.check(first, load.history().acknowledged());
         }
       } catch (AssertionError e) {
         System.out.printf("%s: STUCK, seed=%d: %s%n", name, seed, e.getMessage());
         stuck.add(new Violation(Invariant.GOES_ON, String.valueOf(e.getMessage())));
+        if (tiered != null) {
+          tiered.close();
+        }
         dumpWhatCanBe(load);
       }
       Outcome outcome = judge(name, seed, stage.faults(), load.history(), caughtUp, stuck);
       if (stuck.isEmpty()) {
         last.put(topic, load.history());
+      } else {
+        last.clear(); // Its topics stay, for a diagnosis.
       }
       return outcome;
     }
@@ -185,11 +196,15 @@ final class Campaign {
   }
 
   /** Returns how long the cluster took to recover fully. */
-  private static Duration hurt(Consumer<Stage> rounds, FullLoad load, Stage stage) {
+  private static Duration hurt(
+      Consumer<Stage> rounds, FullLoad load, @Nullable TieredLoad tiered, Stage stage) {
     load.awaitAcknowledged(SOME, SOON);
     rounds.accept(stage);
     load.awaitAcknowledged(SOME, SOON);
     long healed = System.nanoTime();
+    if (tiered != null) {
+      tiered.stop();
+    }
     load.finish();
     return Duration.ofNanos(System.nanoTime() - healed);
   }

@@ -42,7 +42,7 @@ record CampaignBackup(TestCluster cluster, TestBucket bucket) {
 
   /** Prepares a cluster that is not started yet. */
   static TestCluster prepare(TestCluster cluster, TestBucket bucket) {
-    return cluster.withJava(bucket.javaOptions());
+    return cluster.with("topics.cleanup-interval: 2s").withJava(bucket.javaOptions());
   }
 
   private <T> T ask(Function<Admin, T> question) {

@@ -70,6 +70,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -149,7 +150,7 @@ final class BackedCluster implements AutoCloseable {
   List<String> verify() {
     Iterator<VerifyBackupResponse> reports =
         backup().verifyBackup(VerifyBackupRequest.getDefaultInstance());
-    return Iterators.getLast(reports).getProblemsList();
+    return Objects.requireNonNull(Iterators.getLast(reports)).getProblemsList();
   }
 
   void create(String topic, int partitions, TopicSettings.Builder settings) {

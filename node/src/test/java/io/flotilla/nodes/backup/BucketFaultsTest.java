@@ -2,7 +2,6 @@ package io.flotilla.nodes.backup;
 
 import static io.flotilla.nodes.backup.BackedCluster.eventually;
 import static io.flotilla.nodes.backup.BackedCluster.files;
-import static io.flotilla.nodes.backup.BackedCluster.from;
 import static io.flotilla.nodes.backup.BackedCluster.rejected;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_BACKUP_DAMAGED;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE;
@@ -12,12 +11,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import com.google.common.collect.Iterables;
 import com.google.common.collect.Iterators;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.bucket.FaultyBucket;
-import io.flotilla.node.bucket.FaultyBucket.Kind;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.flotilla.proto.v1.Partition;
@@ -33,7 +30,9 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -115,7 +114,7 @@ class BucketFaultsTest {
   private VerifyBackupResponse verify(String point) {
     VerifyBackupRequest.Builder request = VerifyBackupRequest.newBuilder();
     request.getSourceBuilder().setPoint(point);
-    return Iterators.getLast(source.backup().verifyBackup(request.build()));
+    return Objects.requireNonNull(Iterators.getLast(source.backup().verifyBackup(request.build())));
   }
 
   private void assertNoPointIsDamagedOrGoesBack() throws IOException {
@@ -133,7 +132,7 @@ class BucketFaultsTest {
 
   private void assertAllIsRestored() {
     source.stop();
-    assertThat(target.restore(from(url)).getState()).isEqualTo(RESTORE_STATE_DONE);
+    assertThat(target.restore(BackedCluster.from(url)).getState()).isEqualTo(RESTORE_STATE_DONE);
     assertThat(target.events("orders", 0)).isEqualTo(source.events("orders", 0));
   }
 
@@ -143,7 +142,8 @@ class BucketFaultsTest {
     for (String step : STEPS) {
       AtomicBoolean lost = new AtomicBoolean();
       bucket.loseAnswers(
-          (kind, name) -> kind == Kind.PUT && name.contains(step) && !lost.getAndSet(true));
+          (kind, name) ->
+              kind == FaultyBucket.Kind.PUT && name.contains(step) && !lost.getAndSet(true));
       cause(step);
       eventually(lost::get, Boolean::booleanValue);
       source.now();
@@ -152,7 +152,8 @@ class BucketFaultsTest {
 
     List<Path> manifests = files(url, "m-");
     Set<String> deleted = ConcurrentHashMap.newKeySet();
-    bucket.loseAnswers((kind, name) -> kind == Kind.DELETE && deleted.add(name.split("/", -1)[1]));
+    bucket.loseAnswers(
+        (kind, name) -> kind == FaultyBucket.Kind.DELETE && deleted.add(name.split("/", -1)[1]));
     source.start(url, Duration.ofSeconds(1));
 
     eventually(() -> manifests.stream().noneMatch(Files::exists), Boolean::booleanValue);
@@ -171,7 +172,7 @@ class BucketFaultsTest {
       bucket.fail(
           (kind, name) -> {
             boolean other = name.contains("/groups/") && !name.contains(group);
-            if (kind == Kind.PUT && name.contains(step) && !other) {
+            if (kind == FaultyBucket.Kind.PUT && name.contains(step) && !other) {
               if (frozen.compareAndSet("", name)) {
                 Uninterruptibles.awaitUninterruptibly(thaw);
                 Thread.interrupted(); // Its node's end must not stop the upload.
@@ -224,7 +225,8 @@ class BucketFaultsTest {
     source.publishLarge("orders", 4 * SEGMENT);
     source.commit("readers", "orders", 9);
     source.now();
-    bucket.hang((kind, name) -> kind == Kind.GET && name.matches(".*/s-\\d+-0-0*[1-9].*"));
+    bucket.hang(
+        (kind, name) -> kind == FaultyBucket.Kind.GET && name.matches(".*/s-\\d+-0-0*[1-9].*"));
     RestoreTopicRequest copy =
         RestoreTopicRequest.newBuilder().setTopic("orders").setNewName("copy").build();
     String id = source.backup().restoreTopic(copy).getRestore().getId();
@@ -253,16 +255,16 @@ class BucketFaultsTest {
     source.publish("orders", "in the next manifest");
     source.now();
     source.stop();
-    String point = Iterables.getLast(points());
+    String point = Collections.max(points());
     Set<String> needed = new ConcurrentSkipListSet<>();
     bucket.fail(
         (kind, name) -> {
-          if (kind == Kind.GET && !name.endsWith("/cluster")) {
+          if (kind == FaultyBucket.Kind.GET && !name.endsWith("/cluster")) {
             needed.add(name);
           }
           return false;
         });
-    target.restore(from(url));
+    target.restore(BackedCluster.from(url));
     bucket.heal();
     assertThat(String.join(" ", needed)).contains(STEPS);
 
@@ -324,7 +326,7 @@ class BucketFaultsTest {
     worker.join();
 
     for (String point : points) {
-      RestoreClusterRequest.Builder request = from(url);
+      RestoreClusterRequest.Builder request = BackedCluster.from(url);
       request.getSourceBuilder().setPoint(point);
       target.restore(request);
 
@@ -360,7 +362,7 @@ class BucketFaultsTest {
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     lines.start();
     log.addAppender(lines);
-    bucket.hang((kind, name) -> kind == Kind.PUT && name.contains("/points/"));
+    bucket.hang((kind, name) -> kind == FaultyBucket.Kind.PUT && name.contains("/points/"));
     source.publish("orders", "a");
     eventually(bucket::waiting, count -> count > 0);
 
@@ -378,7 +380,7 @@ class BucketFaultsTest {
     source.stop();
     bucket.fail( // What one node writes is not there for those that read.
         (kind, name) -> {
-          if (kind == Kind.GET && name.contains("/probes/")) {
+          if (kind == FaultyBucket.Kind.GET && name.contains("/probes/")) {
             bucket.real().delete(List.of(name));
           }
           return false;

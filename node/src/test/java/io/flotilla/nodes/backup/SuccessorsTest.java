@@ -2,7 +2,6 @@ package io.flotilla.nodes.backup;
 
 import static io.flotilla.nodes.backup.BackedCluster.eventually;
 import static io.flotilla.nodes.backup.BackedCluster.files;
-import static io.flotilla.nodes.backup.BackedCluster.from;
 import static io.flotilla.nodes.backup.BackedCluster.rejected;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
@@ -65,7 +64,7 @@ class SuccessorsTest {
         if (old == null) {
           cluster.create("orders");
         } else {
-          RestoreClusterRequest.Builder request = from(url);
+          RestoreClusterRequest.Builder request = BackedCluster.from(url);
           request.getSourceBuilder().setClusterId(lost);
           assertThat(cluster.restore(request).getState()).isEqualTo(RESTORE_STATE_DONE);
           // It is neither stored in the new producer's place, nor answered as its duplicate.
@@ -124,9 +123,11 @@ class SuccessorsTest {
       eventually(original::status, status -> !status.getCollectorProblem().isEmpty());
       assertThat(original.nodes.flotilla(1, "doctor")).contains("backup accept");
       assertThat(files(url, "0")).containsAll(objects);
-      assertThat(rejected(ERROR_REASON_INVALID_ARGUMENT, () -> target.restore(from(url))))
+      assertThat(
+              rejected(
+                  ERROR_REASON_INVALID_ARGUMENT, () -> target.restore(BackedCluster.from(url))))
           .contains("two copies", "--point");
-      RestoreClusterRequest.Builder named = from(url);
+      RestoreClusterRequest.Builder named = BackedCluster.from(url);
       named.getSourceBuilder().setPoint(ofCopy);
       target.restore(named);
       assertThat(target.values("orders")).containsExactly("0=shared", "1=of the copy");
@@ -139,7 +140,7 @@ class SuccessorsTest {
       eventually(() -> files(url, ofCopy), List::isEmpty);
       assertThat(original.status().getForeignPoint()).isEmpty();
       original.stop();
-      target.restore(from(url));
+      target.restore(BackedCluster.from(url));
       assertThat(target.values("orders")).containsExactly("0=shared", "1=of the original");
     }
   }
@@ -194,7 +195,7 @@ class SuccessorsTest {
       minio.readOnlyKeys().use();
 
       rejected(ERROR_REASON_BUCKET_UNAVAILABLE, source::now);
-      assertThat(target.restore(from(url)).getState()).isEqualTo(RESTORE_STATE_DONE);
+      assertThat(target.restore(BackedCluster.from(url)).getState()).isEqualTo(RESTORE_STATE_DONE);
       assertThat(target.events("orders", 0)).hasSize(21).isEqualTo(source.events("orders", 0));
       assertThat(target.committed("billing", "orders")).isEqualTo(7);
     }

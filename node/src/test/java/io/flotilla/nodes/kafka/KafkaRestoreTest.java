@@ -12,7 +12,6 @@ import io.flotilla.client.NewTopic;
 import io.flotilla.client.Quota;
 import io.flotilla.client.Restore;
 import io.flotilla.node.bucket.FaultyBucket;
-import io.flotilla.node.bucket.FaultyBucket.Kind;
 import io.flotilla.nodes.kafka.SecuredKafka.User;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -206,7 +205,7 @@ class KafkaRestoreTest {
         var producer = target.producer(target.root())) {
       List<KafkaConsumer<String, String>> members = List.of(classic, consumer);
       members.forEach(member -> assertThat(member.poll(Duration.ZERO)).isEmpty());
-      bucket.hang((kind, name) -> kind == Kind.GET && name.contains("/s-"));
+      bucket.hang((kind, name) -> kind == FaultyBucket.Kind.GET && name.contains("/s-"));
       atTarget.admin().backups().restoreCluster(at(null), SOON);
       soon().until(() -> bucket.waiting() > 0);
       var sent = producer.send(new ProducerRecord<>("orders", "d"));

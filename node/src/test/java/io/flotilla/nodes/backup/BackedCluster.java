@@ -310,7 +310,7 @@ final class BackedCluster implements AutoCloseable {
     return until(backup().restoreCluster(request.build()).getRestore().getId());
   }
 
-  static RestoreClusterRequest.Builder from(Object url) {
+  static RestoreClusterRequest.Builder clusterAt(Object url) {
     return RestoreClusterRequest.newBuilder()
         .setSource(BackupSource.newBuilder().setUrl(url.toString()));
   }

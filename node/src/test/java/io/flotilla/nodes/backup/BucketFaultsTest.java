@@ -132,7 +132,8 @@ class BucketFaultsTest {
 
   private void assertAllIsRestored() {
     source.stop();
-    assertThat(target.restore(BackedCluster.from(url)).getState()).isEqualTo(RESTORE_STATE_DONE);
+    assertThat(target.restore(BackedCluster.clusterAt(url)).getState())
+        .isEqualTo(RESTORE_STATE_DONE);
     assertThat(target.events("orders", 0)).isEqualTo(source.events("orders", 0));
   }
 
@@ -264,7 +265,7 @@ class BucketFaultsTest {
           }
           return false;
         });
-    target.restore(BackedCluster.from(url));
+    target.restore(BackedCluster.clusterAt(url));
     bucket.heal();
     assertThat(String.join(" ", needed)).contains(STEPS);
 
@@ -326,7 +327,7 @@ class BucketFaultsTest {
     worker.join();
 
     for (String point : points) {
-      RestoreClusterRequest.Builder request = BackedCluster.from(url);
+      RestoreClusterRequest.Builder request = BackedCluster.clusterAt(url);
       request.getSourceBuilder().setPoint(point);
       target.restore(request);
 

@@ -87,7 +87,7 @@ class OddRestoresTest {
   }
 
   private void follow() {
-    String id = target.restore(BackedCluster.from(url).setFollow(true)).getId();
+    String id = target.restore(BackedCluster.clusterAt(url).setFollow(true)).getId();
     eventually(() -> target.restore(id), standby -> standby.getCheckedUnixMs() > 0);
   }
 
@@ -164,10 +164,11 @@ class OddRestoresTest {
     forged.getBatchesBuilder(0).addOffsetDeltas(-1);
     folder.put(name, forged.build().toByteString());
 
-    Restore failed = target.restore(BackedCluster.from(url));
+    Restore failed = target.restore(BackedCluster.clusterAt(url));
 
     assertThat(failed.getState()).isEqualTo(RESTORE_STATE_FAILED);
     assertThat(failed.getObstacle()).contains("offset 0 of partition orders-0 is damaged");
-    assertThat(target.restore(BackedCluster.from(url).setPartial(true)).getGapsList()).hasSize(1);
+    assertThat(target.restore(BackedCluster.clusterAt(url).setPartial(true)).getGapsList())
+        .hasSize(1);
   }
 }

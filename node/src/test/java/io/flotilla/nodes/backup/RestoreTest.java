@@ -1,8 +1,8 @@
 package io.flotilla.nodes.backup;
 
+import static io.flotilla.nodes.backup.BackedCluster.clusterAt;
 import static io.flotilla.nodes.backup.BackedCluster.eventually;
 import static io.flotilla.nodes.backup.BackedCluster.files;
-import static io.flotilla.nodes.backup.BackedCluster.from;
 import static io.flotilla.nodes.backup.BackedCluster.rejected;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE;
@@ -15,7 +15,6 @@ import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_FOLLOWING;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.bucket.FaultyBucket;
 import io.flotilla.proto.types.v1.Event;
@@ -30,6 +29,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -156,7 +156,7 @@ class RestoreTest {
     source.stop();
     List<Path> objects = files(url, "");
 
-    Restore restore = target.restore(from(url));
+    Restore restore = target.restore(clusterAt(url));
 
     assertThat(restore.getState()).isEqualTo(RESTORE_STATE_DONE);
     assertThat(restore.getTopicCount()).isEqualTo(2);
@@ -178,7 +178,7 @@ class RestoreTest {
   void aDamagedSegmentIsNamedAndUploadedAgain() throws IOException {
     source.publishLarge("orders", 17);
     source.now();
-    Path segment = Iterables.getLast(files(url, "s-" + source.topic("orders").getTopicId()));
+    Path segment = Collections.max(files(url, "s-" + source.topic("orders").getTopicId()));
     Files.write(segment, new byte[100]);
 
     assertThat(source.verify())
@@ -200,14 +200,14 @@ class RestoreTest {
       Files.delete(segment);
     }
 
-    Restore failed = target.restore(from(url));
+    Restore failed = target.restore(clusterAt(url));
 
     assertThat(failed.getState()).isEqualTo(RESTORE_STATE_FAILED);
     assertThat(failed.getObstacle()).contains("is missing, with offsets 0 to", "--partial");
     rejected(ERROR_REASON_RESTORING, () -> target.publish("orders", "early"));
     rejected(ERROR_REASON_RESTORING, () -> target.values("orders"));
 
-    Restore partial = target.restore(from(url).setPartial(true));
+    Restore partial = target.restore(clusterAt(url).setPartial(true));
 
     assertThat(partial.getState()).isEqualTo(RESTORE_STATE_DONE);
     assertThat(partial.getGapsList()).isNotEmpty();
@@ -264,7 +264,7 @@ class RestoreTest {
 
     eventually(this::allBytes, bytes -> !bytes.contains("secret"));
     source.stop();
-    target.restore(from(url));
+    target.restore(clusterAt(url));
     assertThat(target.values("trimmed")).containsExactly("1=kept");
     assertThat(target.values("keys")).containsExactly("1=kept");
   }
@@ -282,7 +282,7 @@ class RestoreTest {
     source.publish("orders", "a");
     source.create("doomed");
     source.now();
-    Restore standby = target.restore(from(url).setFollow(true));
+    Restore standby = target.restore(clusterAt(url).setFollow(true));
     assertThat(standby.getState()).isEqualTo(RESTORE_STATE_FOLLOWING);
 
     source.publish("orders", "b", "c");

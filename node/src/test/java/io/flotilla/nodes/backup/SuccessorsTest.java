@@ -64,7 +64,7 @@ class SuccessorsTest {
         if (old == null) {
           cluster.create("orders");
         } else {
-          RestoreClusterRequest.Builder request = BackedCluster.from(url);
+          RestoreClusterRequest.Builder request = BackedCluster.clusterAt(url);
           request.getSourceBuilder().setClusterId(lost);
           assertThat(cluster.restore(request).getState()).isEqualTo(RESTORE_STATE_DONE);
           // It is neither stored in the new producer's place, nor answered as its duplicate.
@@ -125,9 +125,10 @@ class SuccessorsTest {
       assertThat(files(url, "0")).containsAll(objects);
       assertThat(
               rejected(
-                  ERROR_REASON_INVALID_ARGUMENT, () -> target.restore(BackedCluster.from(url))))
+                  ERROR_REASON_INVALID_ARGUMENT,
+                  () -> target.restore(BackedCluster.clusterAt(url))))
           .contains("two copies", "--point");
-      RestoreClusterRequest.Builder named = BackedCluster.from(url);
+      RestoreClusterRequest.Builder named = BackedCluster.clusterAt(url);
       named.getSourceBuilder().setPoint(ofCopy);
       target.restore(named);
       assertThat(target.values("orders")).containsExactly("0=shared", "1=of the copy");
@@ -140,7 +141,7 @@ class SuccessorsTest {
       eventually(() -> files(url, ofCopy), List::isEmpty);
       assertThat(original.status().getForeignPoint()).isEmpty();
       original.stop();
-      target.restore(BackedCluster.from(url));
+      target.restore(BackedCluster.clusterAt(url));
       assertThat(target.values("orders")).containsExactly("0=shared", "1=of the original");
     }
   }
@@ -195,7 +196,8 @@ class SuccessorsTest {
       minio.readOnlyKeys().use();
 
       rejected(ERROR_REASON_BUCKET_UNAVAILABLE, source::now);
-      assertThat(target.restore(BackedCluster.from(url)).getState()).isEqualTo(RESTORE_STATE_DONE);
+      assertThat(target.restore(BackedCluster.clusterAt(url)).getState())
+          .isEqualTo(RESTORE_STATE_DONE);
       assertThat(target.events("orders", 0)).hasSize(21).isEqualTo(source.events("orders", 0));
       assertThat(target.committed("billing", "orders")).isEqualTo(7);
     }

@@ -62,14 +62,19 @@ public record Collector(SaveContext context, MetadataLeader leader, Executor rea
     if (oldest.number() < now.getAcceptedBelow()) { // Two copies' cycles do not rise together.
       throw stopped("the points of another copy are kept until later ones have left the window");
     }
-    deleteWhile(
-        folder,
-        ObjectNames.POINTS,
-        name -> name.compareTo(ObjectNames.point(oldest)) < 0,
-        name -> PointName.parse(name.substring(ObjectNames.POINTS.length())) != null);
-    oldestKept.accept(oldest);
-    deleteBelow(folder, ObjectNames.CATALOGS, point.getCatalog().getNumber(), name -> true);
-    collectGroups(point, oldest.number());
+    if (oldest.equals(first)) {
+      // No point has left the window. The upload of an earlier one may yet arrive.
+      collectGroups(Point.getDefaultInstance(), 0); // Only looks for lost segments.
+    } else {
+      deleteWhile(
+          folder,
+          ObjectNames.POINTS,
+          name -> name.compareTo(ObjectNames.point(oldest)) < 0,
+          name -> PointName.parse(name.substring(ObjectNames.POINTS.length())) != null);
+      oldestKept.accept(oldest);
+      deleteBelow(folder, ObjectNames.CATALOGS, point.getCatalog().getNumber(), name -> true);
+      collectGroups(point, oldest.number());
+    }
     leader.commit(change().setCollectedWithKeepMs(backup.getKeepMs()).build());
   }
 

@@ -9,11 +9,13 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.net.SenderHeaders;
 import io.flotilla.nodes.fixture.SecuredNodes;
+import io.flotilla.proto.internal.v1.BackupPeerServiceGrpc;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.AccessServiceGrpc;
 import io.flotilla.proto.v1.AdminServiceGrpc;
+import io.flotilla.proto.v1.BackupServiceGrpc;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.GroupAdminServiceGrpc;
@@ -71,6 +73,7 @@ class AccessMatrixTest {
 
   private static final List<ServiceDescriptor> FOR_CLIENTS =
       List.of(
+          BackupServiceGrpc.getServiceDescriptor(),
           ProducerServiceGrpc.getServiceDescriptor(),
           ConsumerServiceGrpc.getServiceDescriptor(),
           GroupConsumerServiceGrpc.getServiceDescriptor(),
@@ -82,11 +85,12 @@ class AccessMatrixTest {
 
   private static final List<ServiceDescriptor> FOR_NODES =
       List.of(
-          PeerServiceGrpc.getServiceDescriptor(), CoordinatorServiceGrpc.getServiceDescriptor());
+          BackupPeerServiceGrpc.getServiceDescriptor(),
+          PeerServiceGrpc.getServiceDescriptor(),
+          CoordinatorServiceGrpc.getServiceDescriptor());
 
   private static final Set<Status.Code> REFUSED =
       Set.of(Status.Code.UNAUTHENTICATED, Status.Code.PERMISSION_DENIED);
-
   private static final List<Integer> NODES = List.of(1, 2, 3);
   private static final MatrixRow WHO_AM_I =
       MatrixRow.of(AccessServiceGrpc.getWhoAmIMethod(), "", "");
@@ -326,9 +330,8 @@ class AccessMatrixTest {
   void eachStreamEndsWhenItsCallerLosesARight() {
     List<Revocation> all = new ArrayList<>();
     for (MatrixRow row : rows) {
-      // VerifyPartition ends by itself.
-      if (!row.method().getType().serverSendsOneMessage()
-          && !row.name().endsWith("/VerifyPartition")) {
+      // A verification ends by itself.
+      if (!row.method().getType().serverSendsOneMessage() && !row.name().contains("/Verify")) {
         all.add(Revocation.of(row, "locked", user -> admin.access().lockUser(user, true)));
         all.add(Revocation.of(row, "deleted", admin.access()::deleteUser));
         for (AccessRule need : row.needs()) {

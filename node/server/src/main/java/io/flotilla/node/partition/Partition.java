@@ -1,5 +1,7 @@
 package io.flotilla.node.partition;
 
+import static java.util.Objects.requireNonNull;
+
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.core.log.EvictedPart;
@@ -304,7 +306,7 @@ public final class Partition {
 
   /** Whether the event at an offset is only in the bucket. */
   public boolean isEvicted(long offset) {
-    return EvictedPart.contains(sized.get(), offset);
+    return EvictedPart.contains(requireNonNull(sized.get()), offset);
   }
 
   public Histories histories() {
@@ -356,7 +358,7 @@ public final class Partition {
 
   public ReplicaStatus status() {
     RaftGroupStatus group = replica.status();
-    PartitionState sizes = sized.get();
+    PartitionState sizes = requireNonNull(sized.get());
 
     boolean damaged = quarantined() && group.role() != RaftGroupStatus.Role.LEADER;
     return new ReplicaStatus(

@@ -244,10 +244,12 @@ final class Standby {
   private void moveTo(RestoreJob job, PointName name, boolean unread, SavedCluster next) {
     PointName parent = PointName.parse(next.point().getParent());
     boolean newRun = next.point().getRun() != job.getPointRun();
+    // A writer's point has no parent if it never learned that its first ones had arrived.
     boolean missed =
         unread
-            || parent == null
-            || parent.number() > name.number()
+            || (parent == null
+                ? next.name().writer() != name.writer()
+                : parent.number() > name.number())
             || !name.isBegunBy(next.point().getWriters());
     AlterRestore.Builder change = restorer.change().setJob(RestorePlan.at(next));
     if (newRun || missed) {

@@ -13,6 +13,7 @@ public final class Buckets implements AutoCloseable {
   private static final Map<String, Bucket> SUBSTITUTES = new ConcurrentHashMap<>();
 
   private final BackupConfig config;
+  private final FolderCalls folders = new FolderCalls(FolderCalls.TIMEOUT);
 
   /** Created for the first S3 URL, so that other nodes load no class of the AWS SDK. */
   private @Nullable S3Connection s3;
@@ -53,7 +54,7 @@ public final class Buckets implements AutoCloseable {
     }
     return canonical.startsWith(BackupConfig.S3)
         ? new S3Bucket(s3(), canonical)
-        : new FolderBucket(Path.of(canonical));
+        : new FolderBucket(Path.of(canonical), folders);
   }
 
   private synchronized S3Connection s3() {
@@ -66,10 +67,11 @@ public final class Buckets implements AutoCloseable {
     return s3;
   }
 
-  /** Later requests to S3 fail. Does not wait for those that have begun. */
+  /** Later requests fail. Does not wait for those that have begun. */
   @Override
   public synchronized void close() {
     closed = true;
+    folders.close();
     if (s3 != null) {
       s3.close();
     }

@@ -3,6 +3,7 @@ package io.flotilla.node.bucket;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.node.model.FlotillaException;
@@ -29,6 +30,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -40,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * A bucket in a folder, with a file for each object. Several processes may use it at once. It does
  * not use {@code DurableFiles}, because a failed sync of the backup must not stop the node.
  */
-public final class FolderBucket implements Bucket {
+final class FolderBucket implements Bucket {
 
   private static final Logger LOG = LoggerFactory.getLogger(FolderBucket.class);
 
@@ -54,9 +56,14 @@ public final class FolderBucket implements Bucket {
   private static final FileAttribute<?> PRIVATE_FOLDER = permissions("rwx------");
   private static final FileAttribute<?> PRIVATE_FILE = permissions("rw-------");
 
-  private final Path root;
+  /** A listing reads the attributes of this many files in a call, which has a time limit. */
+  private static final int FILES_A_CALL = 100;
 
-  public FolderBucket(Path root) {
+  private final Path root;
+  private final FolderCalls calls;
+
+  FolderBucket(Path root, FolderCalls calls) {
+    this.calls = calls;
     this.root = root.toAbsolutePath().normalize();
   }
 
@@ -73,39 +80,45 @@ public final class FolderBucket implements Bucket {
   @Override
   public void createRoot() {
     try {
-      BucketRules.checkInterrupt();
-      Path existing = root;
-      while (!Files.isDirectory(existing)) {
-        existing = parent(existing);
-      }
-      createFolders(existing, root);
-      syncFolders(existing, root);
+      calls.run(root, this::createRootFolder);
     } catch (IOException e) {
       throw fault("create", "", e);
     }
   }
 
+  private void createRootFolder() throws IOException {
+    Path existing = root;
+    while (!Files.isDirectory(existing)) {
+      existing = parent(existing);
+    }
+    createFolders(existing, root);
+    syncFolders(existing, root);
+  }
+
   @Override
   public void put(String name, ByteString content) {
     try {
-      Path file = file(name);
       BucketRules.checkedSize(content.size());
-      Path temporary = file.resolveSibling(TEMPORARY + UUID.randomUUID());
-      try {
-        try (FileChannel out = create(temporary)) {
-          write(content, out);
-          out.force(true);
-        }
-        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-      } catch (IOException e) {
-        discard(temporary);
-        throw e;
-      }
-      // Also folders that existed: another put may have created them and not yet synced them.
-      syncFolders(root, parent(file));
+      calls.run(root, () -> replace(file(name), content));
     } catch (IOException e) {
       throw fault("write", name, e);
     }
+  }
+
+  private void replace(Path file, ByteString content) throws IOException {
+    Path temporary = file.resolveSibling(TEMPORARY + UUID.randomUUID());
+    try {
+      try (FileChannel out = create(temporary)) {
+        write(content, out);
+        out.force(true);
+      }
+      Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+    } catch (IOException e) {
+      discard(temporary);
+      throw e;
+    }
+    // Also folders that existed: another put may have created them and not yet synced them.
+    syncFolders(root, parent(file));
   }
 
   /** A delete may remove the folders until the file is in them, so this tries again. */
@@ -143,23 +156,27 @@ public final class FolderBucket implements Bucket {
   public @Nullable ByteString get(String name, long from, int length) {
     try {
       BucketRules.checkRange(from, length);
-      try (FileChannel in = FileChannel.open(file(name))) {
-        long size = Math.max(0, Math.min(length, in.size() - from));
-        byte[] bytes = new byte[BucketRules.checkedSize(size)];
-        for (int at = 0; at < size; ) {
-          ByteBuffer slice = ByteBuffer.wrap(bytes, at, Math.min(SLICE_BYTES, bytes.length - at));
-          if (in.read(slice, from + at) < 0) {
-            throw new EOFException("the file became shorter while it was read");
-          }
-          at = slice.position();
-        }
-        return UnsafeByteOperations.unsafeWrap(bytes);
-      } catch (NoSuchFileException e) {
-        checkRoot();
-        return null;
-      }
+      return calls.call(root, () -> read(file(name), from, length)).orElse(null);
     } catch (IOException e) {
       throw fault("read", name, e);
+    }
+  }
+
+  private Optional<ByteString> read(Path file, long from, int length) throws IOException {
+    try (FileChannel in = FileChannel.open(file)) {
+      long size = Math.max(0, Math.min(length, in.size() - from));
+      byte[] bytes = new byte[BucketRules.checkedSize(size)];
+      for (int at = 0; at < size; ) {
+        ByteBuffer slice = ByteBuffer.wrap(bytes, at, Math.min(SLICE_BYTES, bytes.length - at));
+        if (in.read(slice, from + at) < 0) {
+          throw new EOFException("the file became shorter while it was read");
+        }
+        at = slice.position();
+      }
+      return Optional.of(UnsafeByteOperations.unsafeWrap(bytes));
+    } catch (NoSuchFileException e) {
+      checkRoot();
+      return Optional.empty();
     }
   }
 
@@ -204,8 +221,17 @@ public final class FolderBucket implements Bucket {
 
   /** A folder's files and subfolders, in order. A subfolder's name ends with "/". */
   private List<Listed> entries(String folder, String after) throws IOException {
-    BucketRules.checkInterrupt();
+    List<String> names = calls.call(root, () -> names(folder, after));
     List<Listed> entries = new ArrayList<>();
+    for (List<String> some : Lists.partition(names, FILES_A_CALL)) {
+      calls.run(root, () -> addEntries(some, entries));
+    }
+    entries.sort(Comparator.comparing(Listed::name));
+    return entries;
+  }
+
+  private List<String> names(String folder, String after) throws IOException {
+    List<String> names = new ArrayList<>();
     try (DirectoryStream<Path> paths = Files.newDirectoryStream(root.resolve(folder))) {
       for (Path path : paths) {
         String name = folder + path.getFileName();
@@ -213,7 +239,7 @@ public final class FolderBucket implements Bucket {
           discardIfOld(path);
         } else if ((name + "0").compareTo(after) > 0 && BucketRules.isName(name)) {
           // "0" is the character after "/", so all names in a skipped subfolder sort before it.
-          addEntry(path, name, entries);
+          names.add(name);
         }
       }
     } catch (NoSuchFileException e) {
@@ -221,20 +247,18 @@ public final class FolderBucket implements Bucket {
     } catch (DirectoryIteratorException e) {
       throw new IOException(String.valueOf(e.getCause()), e);
     }
-    entries.sort(Comparator.comparing(Listed::name));
-    return entries;
+    return names;
   }
 
-  private void addEntry(Path path, String name, List<Listed> entries) throws IOException {
-    try {
-      BasicFileAttributes file = Files.readAttributes(path, BasicFileAttributes.class);
-      entries.add(
-          new Listed(
-              file.isDirectory() ? name + "/" : name,
-              file.size(),
-              file.lastModifiedTime().toMillis()));
-    } catch (NoSuchFileException deletedMeanwhile) {
-      checkRoot();
+  private void addEntries(List<String> names, List<Listed> entries) throws IOException {
+    for (String name : names) {
+      try {
+        var file = Files.readAttributes(root.resolve(name), BasicFileAttributes.class);
+        long modified = file.lastModifiedTime().toMillis();
+        entries.add(new Listed(file.isDirectory() ? name + "/" : name, file.size(), modified));
+      } catch (NoSuchFileException deletedMeanwhile) {
+        checkRoot();
+      }
     }
   }
 
@@ -246,15 +270,15 @@ public final class FolderBucket implements Bucket {
       for (String name : names) {
         current = name;
         Path file = file(name);
-        Files.deleteIfExists(file);
+        calls.run(root, () -> Files.deleteIfExists(file));
         folders.add(parent(file));
       }
-      checkRoot();
+      calls.run(root, this::checkRoot);
       for (Path folder : folders) {
         try {
-          sync(removeEmpty(folder));
+          calls.run(root, () -> sync(removeEmpty(folder)));
         } catch (NoSuchFileException removedByAnotherDelete) {
-          checkRoot();
+          calls.run(root, this::checkRoot);
         }
       }
     } catch (IOException e) {
@@ -297,7 +321,6 @@ public final class FolderBucket implements Bucket {
   }
 
   private Path file(String name) throws IOException {
-    BucketRules.checkInterrupt();
     return root.resolve(BucketRules.checkedName(name));
   }
 

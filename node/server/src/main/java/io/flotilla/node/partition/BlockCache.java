@@ -43,7 +43,7 @@ public final class BlockCache implements AutoCloseable {
   /** Readers get a load's fault for this long. Then the next one tries again. */
   private static final Duration FAULT_KEPT = Duration.ofSeconds(1);
 
-  /** A folder on a file system that hangs has no timeout of its own. */
+  /** Readers get an error after this time. It includes the wait for a thread. */
   private static final Duration LOAD_MAX = Duration.ofSeconds(30);
 
   /** A load counts at least this much, which also limits the loads that wait for a thread. */

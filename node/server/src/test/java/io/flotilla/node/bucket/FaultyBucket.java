@@ -35,6 +35,8 @@ public final class FaultyBucket implements Bucket, AutoCloseable {
   public static final Requests GETS = (kind, name) -> kind == Kind.GET;
   public static final Requests WRITES = (kind, name) -> kind == Kind.PUT || kind == Kind.DELETE;
 
+  static final FolderCalls FOLDERS = new FolderCalls(FolderCalls.TIMEOUT);
+
   private record Delay(Requests requests, Duration time, CountDownLatch released) {}
 
   private final Bucket real;
@@ -50,7 +52,7 @@ public final class FaultyBucket implements Bucket, AutoCloseable {
 
   /** The bucket that all nodes in this process get for the folder, until it is closed. */
   public static FaultyBucket at(Path folder) {
-    FaultyBucket bucket = new FaultyBucket(new FolderBucket(folder));
+    FaultyBucket bucket = new FaultyBucket(new FolderBucket(folder, FOLDERS));
     Buckets.substitute(bucket.url(), bucket);
     return bucket;
   }
@@ -109,8 +111,10 @@ public final class FaultyBucket implements Bucket, AutoCloseable {
     return real.isFolder();
   }
 
+  /** It is delayed like a PUT of the empty name. It is not counted, and never fails. */
   @Override
   public void createRoot() {
+    awaitDelays(Kind.PUT, "");
     real.createRoot();
   }
 
@@ -170,6 +174,11 @@ public final class FaultyBucket implements Bucket, AutoCloseable {
 
   private void before(Kind kind, String name) {
     counts.merge(kind, 1L, Long::sum);
+    awaitDelays(kind, name);
+    failIf(failing, kind, name);
+  }
+
+  private void awaitDelays(Kind kind, String name) {
     for (Delay delay : delays) {
       if (delay.requests().test(kind, name)) {
         waiting.incrementAndGet();
@@ -183,7 +192,6 @@ public final class FaultyBucket implements Bucket, AutoCloseable {
         }
       }
     }
-    failIf(failing, kind, name);
   }
 
   private void failIf(List<Requests> selected, Kind kind, String name) {

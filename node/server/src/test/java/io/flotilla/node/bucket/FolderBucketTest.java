@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -19,13 +20,13 @@ class FolderBucketTest extends BucketContract {
 
   @Override
   Bucket bucket() {
-    return new FolderBucket(root);
+    return new FolderBucket(root, FaultyBucket.FOLDERS);
   }
 
   /** Use case: a shared file system is not mounted. */
   @Test
   void aMissingRootIsAFaultUntilItIsCreated() {
-    Bucket bucket = new FolderBucket(root.resolve("mount/backup"));
+    Bucket bucket = new FolderBucket(root.resolve("mount/backup"), FaultyBucket.FOLDERS);
     assertAllFail(bucket, "does not exist on this node");
     assertThat(root).isEmptyDirectory();
 
@@ -37,9 +38,26 @@ class FolderBucketTest extends BucketContract {
     assertThat(root.resolve("mount/backup")).isEmptyDirectory();
   }
 
+  /** Opening a named pipe ignores interrupts, like a call to a file server that is gone. */
+  @Test
+  void aFileSystemThatHangsKeepsNoCallersThread() throws Exception {
+    Path pipe = root.resolve("hangs");
+    assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
+    try (FolderCalls calls = new FolderCalls(Duration.ofMillis(300))) {
+      var read = CompletableFuture.runAsync(() -> new FolderBucket(root, calls).get("hangs"));
+
+      assertThat(read)
+          .failsWithin(Duration.ofSeconds(10))
+          .withThrowableThat()
+          .withMessageContaining("the file system has not answered");
+    } finally {
+      new RandomAccessFile(pipe.toFile(), "rw").close();
+    }
+  }
+
   @Test
   void onlyTheOwnerCanReadFoldersAndFiles() throws IOException {
-    Bucket bucket = new FolderBucket(root.resolve("backup"));
+    Bucket bucket = new FolderBucket(root.resolve("backup"), FaultyBucket.FOLDERS);
     bucket.createRoot();
     bucket.put("a/b", TEXT);
 

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeoutException;
 /** Lets a thread of the backup wait for a future. Stateless. */
 public final class Waiting {
 
-  /** A folder on a file system that hangs has no timeout of its own. */
+  /** The limit for a request to the bucket, with its wait for a thread. */
   public static final Duration BUCKET_MAX = Duration.ofMinutes(2);
 
   private Waiting() {}

@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
@@ -155,6 +156,18 @@ class TieredStorageTest {
   }
 
   @Test
+  void aLostSegmentThatCannotBeReadDoesNotStopEviction() throws IOException {
+    evict("a");
+    Path segment = files(url, "s-").get(0);
+    Files.delete(segment);
+    bucket.fail((kind, name) -> segment.endsWith(name));
+
+    evict("b");
+
+    eventually(cluster::status, now -> now.toString().contains("offset 0 of partition orders-0"));
+  }
+
+  @Test
   void aSegmentThatIsDamagedIsUploadedAgainBeforeItsRowsGo() throws IOException {
     bucket.hang(TieredStorageTest::readsSegment);
     cluster.publish("orders", "a", "b");
@@ -228,6 +241,25 @@ class TieredStorageTest {
     assertThat(cluster.values("orders")).containsExactly("0=a", "1=b");
     cluster.now();
     assertThat(cluster.verify()).isEmpty();
+  }
+
+  @Test
+  void aStartThatHasHungDoesNotEndTheBackupThatWasStartedMeanwhile() {
+    evict("a");
+    cluster.stop();
+    try (FaultyBucket mount = FaultyBucket.at(dir.resolve("hangs"))) {
+      mount.hang(ALL);
+      var late = CompletableFuture.runAsync(() -> cluster.start(mount.url(), WEEK));
+      eventually(mount::waiting, count -> count > 0);
+      cluster.start(url, WEEK);
+      cluster.now();
+
+      mount.heal();
+      assertThat(late).failsWithin(BackedCluster.PATIENCE);
+    }
+
+    cluster.publish("orders", "b");
+    assertThat(cluster.now().getWhole()).isTrue();
   }
 
   @Test

@@ -92,7 +92,7 @@ record BackupChanges(BackupNode node, BackupPeers peers) {
               && before.getClusterId().equals(wanted.getClusterId());
       // In its own folder, one lost segment must not keep the backup of all topics from starting.
       if (before.getRun() != 0 && !(same && folder.exists())) {
-        new EvictedTopics(node, peers).requireIn(folder);
+        new EvictedTopics(node, peers).requireIn(folder, before.getRun());
       }
       folder.create();
       warnings.addAll(probe(folder));

@@ -70,16 +70,24 @@ record EvictedTopics(BackupNode node, BackupPeers peers) {
     }
   }
 
-  /** Throws unless a folder has every evicted segment. No leader evicts more of the last run. */
-  void requireIn(BackupFolder folder) {
+  /**
+   * Throws unless a folder has every evicted segment. No leader evicts more of the last run.
+   *
+   * @param endedRun a run that is known to be over. A later one must not be ended
+   */
+  void requireIn(BackupFolder folder, long endedRun) {
     MetadataImage image = node.image();
+    if (image.backup().getRun() != endedRun) {
+      throw FlotillaException.invalid(
+          "the backup was started meanwhile: see flotilla backup status");
+    }
     for (RaftGroupInfo group : image.groups().values()) {
       if (!tiered(group, image).isEmpty()) {
         FindEvicted.Builder task =
             FindEvicted.newBuilder()
                 .setRaftGroup(group.group())
                 .setUrl(folder.bucket().url())
-                .setRun(image.backup().getRun());
+                .setRun(endedRun);
         peers.call(
             node.leaderOf(group), RunBackupTaskRequest.newBuilder().setFindEvicted(task), FIND_MAX);
       }

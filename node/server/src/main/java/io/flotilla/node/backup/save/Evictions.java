@@ -213,7 +213,7 @@ public final class Evictions {
         listed = EvictedPart.contains(reader.state(), last) ? reader.segments().at(last) : null;
       }
       if (listed != null && listed.getRandom() == one.segment().getRandom()) {
-        if (!isIntact(readBack(one.partition(), listed))) {
+        if (!isBack(one.partition(), listed)) {
           lost.moveLast(listed);
           return;
         }
@@ -222,6 +222,18 @@ public final class Evictions {
           return;
         }
       }
+    }
+  }
+
+  /** One that was put back but cannot be read stays lost. It must not stop all evictions. */
+  private boolean isBack(PartitionId partition, Segment segment) {
+    try {
+      return isIntact(readBack(partition, segment));
+    } catch (FlotillaException why) {
+      if (why.reason() != ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE) {
+        throw why;
+      }
+      return false;
     }
   }
 }

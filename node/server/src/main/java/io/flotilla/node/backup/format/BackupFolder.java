@@ -2,7 +2,9 @@ package io.flotilla.node.backup.format;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.flotilla.node.bucket.Bucket;
 import io.flotilla.node.model.FlotillaException;
@@ -11,6 +13,7 @@ import io.flotilla.proto.state.v1.Catalog;
 import io.flotilla.proto.state.v1.Point;
 import io.flotilla.proto.state.v1.Segment;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Locale;
@@ -82,7 +85,7 @@ public record BackupFolder(Bucket bucket, String clusterId) {
 
   /** Whether its marker is there. */
   public boolean exists() {
-    return bucket.get(path(ObjectNames.MARKER)) != null;
+    return bucket.get(path(ObjectNames.MARKER), 0, 1) != null;
   }
 
   /** A file system that is not mounted would take writes, and seem to have lost all objects. */
@@ -115,13 +118,17 @@ public record BackupFolder(Bucket bucket, String clusterId) {
   }
 
   /** Reads an object, and verifies its checksum. The message shares the object's bytes. */
-  public <M> M read(String name, Parser<M> parser) {
-    return parse(name, message(name), parser, true);
+  public <M extends Message> M read(String name, Parser<M> parser) {
+    return parse(name, message(name, HeapCost.MAX), parser);
   }
 
-  /** Reads an object's serialized message, and verifies its checksum. */
-  ByteString message(String name) {
-    ByteString object = present(name, bucket.get(path(name)));
+  /** Reads an object's serialized message, and verifies its size and checksum. */
+  ByteString message(String name, long bytesMax) {
+    int length = (int) Math.max(0, Math.min(bytesMax, HeapCost.MAX)) + Integer.BYTES;
+    ByteString object = present(name, bucket.get(path(name), 0, length + 1));
+    if (object.size() > length) {
+      throw bytesMax < HeapCost.MAX ? damaged(name, "is longer than it was") : tooLarge(name);
+    }
     ByteString message = object.substring(0, Math.max(0, object.size() - Integer.BYTES));
     ByteString expected = withChecksum(name, message).substring(message.size());
     if (!expected.equals(object.substring(message.size()))) {
@@ -147,6 +154,26 @@ public record BackupFolder(Bucket bucket, String clusterId) {
       throw damaged(name, "is missing");
     }
     return object;
+  }
+
+  /** Parses a whole object's message, unless that takes too much heap. It shares those bytes. */
+  <M extends Message> M parse(String name, ByteString message, Parser<M> parser) {
+    try {
+      Descriptor type = parser.parseFrom(ByteString.EMPTY).getDescriptorForType();
+      if (HeapCost.of(message, type) > HeapCost.MAX) {
+        throw tooLarge(name);
+      }
+    } catch (IOException e) {
+      throw damaged(name, "cannot be parsed");
+    }
+    return parse(name, message, parser, true);
+  }
+
+  FlotillaException tooLarge(String name) {
+    return damaged(
+        name,
+        "needs more than %d MiB of the heap: it is forged, or this node needs a larger heap"
+            .formatted(HeapCost.MAX >> 20));
   }
 
   private <M> M parse(String name, ByteString message, Parser<M> parser, boolean shares) {

@@ -1,5 +1,6 @@
 package io.flotilla.node.backup.format;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.Manifest;
@@ -32,6 +33,9 @@ public final class ManifestIndex {
   public static final int AHEAD_MAX = 32;
 
   private static final int PARTS_MAX = 1_000_000;
+
+  /** A partition takes about 400 bytes of the heap, however short its entry is. */
+  private static final int PARTITIONS_MAX = HeapCost.MAX / 400;
 
   /** Receives the entries of a manifest in order. */
   public interface Visitor {
@@ -72,15 +76,18 @@ public final class ManifestIndex {
     parts.set(from, next.getParts());
     next.getAbandonedPartsList().stream().filter(part -> part >= 0).forEach(parts::clear);
     manifest = Manifest.getDefaultInstance();
-    scan(
-        next,
-        parts,
-        (part, entry) ->
-            partitions
-                .computeIfAbsent(PartitionId.of(entry.getPartitionId()), id -> new SavedPartition())
-                .add(part, entry),
-        why -> damage.add(String.valueOf(why.getMessage())));
+    scan(next, parts, this::add, why -> damage.add(String.valueOf(why.getMessage())));
     manifest = next;
+  }
+
+  private void add(int part, ManifestEntry entry) {
+    partitions
+        .computeIfAbsent(PartitionId.of(entry.getPartitionId()), id -> new SavedPartition())
+        .add(part, entry);
+    if (partitions.size() > PARTITIONS_MAX) {
+      partitions.clear();
+      throw folder.tooLarge(ObjectNames.group(raftGroup));
+    }
   }
 
   /** Reads some parts again. */
@@ -97,17 +104,21 @@ public final class ManifestIndex {
   private void scan(
       Manifest of, BitSet parts, Visitor visitor, Consumer<FlotillaException> damaged) {
     int ahead = Math.max(1, Math.min(AHEAD_MAX, AHEAD_BYTES / Math.max(1, of.getPartBytesMax())));
-    Deque<CompletableFuture<ManifestPart>> reads = new ArrayDeque<>();
+    Deque<CompletableFuture<ByteString>> reads = new ArrayDeque<>();
     int next = parts.nextSetBit(0);
     for (int part = next; part >= 0; part = parts.nextSetBit(part + 1)) {
       for (; next >= 0 && reads.size() < ahead; next = parts.nextSetBit(next + 1)) {
         String name = ObjectNames.part(raftGroup, of.getCycle(), next);
         reads.add(
-            CompletableFuture.supplyAsync(() -> folder.read(name, ManifestPart.parser()), readers));
+            CompletableFuture.supplyAsync(
+                () -> folder.message(name, of.getPartBytesMax()), readers));
       }
       ManifestPart read = ManifestPart.getDefaultInstance();
       try {
-        read = Waiting.result(reads.remove(), "a read of " + folder.url(""));
+        // A parsed part is several times larger, so only one is parsed at a time.
+        ByteString message = Waiting.result(reads.remove(), "a read of " + folder.url(""));
+        String name = ObjectNames.part(raftGroup, of.getCycle(), part);
+        read = folder.parse(name, message, ManifestPart.parser());
       } catch (FlotillaException why) {
         if (!BackupFolder.isDamage(why)) {
           throw why;

@@ -107,7 +107,7 @@ public final class SegmentFile {
   public static void verify(
       BackupFolder folder, long raftGroup, PartitionId partition, Segment segment) {
     String name = ObjectNames.segment(raftGroup, partition, segment);
-    ByteString content = folder.message(name);
+    ByteString content = folder.message(name, segment.getBytes());
     boolean intact = content.size() == segment.getBytes();
     int from = 0;
     for (SegmentBlock block : segment.getBlocksList()) {

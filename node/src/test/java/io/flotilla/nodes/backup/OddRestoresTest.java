@@ -2,19 +2,26 @@ package io.flotilla.nodes.backup;
 
 import static io.flotilla.nodes.backup.BackedCluster.eventually;
 import static io.flotilla.nodes.backup.BackedCluster.files;
+import static io.flotilla.nodes.backup.BackedCluster.rejected;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_BACKUP_DAMAGED;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION;
 import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_DONE;
 import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_FAILED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.backup.format.PointName;
 import io.flotilla.node.bucket.FaultyBucket;
 import io.flotilla.node.bucket.FaultyBucket.Kind;
+import io.flotilla.proto.state.v1.Catalog;
+import io.flotilla.proto.state.v1.CatalogTopic;
 import io.flotilla.proto.state.v1.Point;
 import io.flotilla.proto.state.v1.SavedBatches;
 import io.flotilla.proto.v1.CancelOperationRequest;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
+import io.flotilla.proto.v1.DeleteTopicRequest;
 import io.flotilla.proto.v1.PromoteClusterRequest;
 import io.flotilla.proto.v1.Restore;
 import io.flotilla.proto.v1.RestoreTopicRequest;
@@ -152,6 +159,41 @@ class OddRestoresTest {
     source.now();
 
     assertThat(promote().getWarningsList()).anyMatch(one -> one.contains("may have newer points"));
+  }
+
+  /** The metadata leader runs a restore. It would run out of heap, and so would each next one. */
+  @Test
+  void aForgedObjectOfEmptyMessagesIsNotParsed() {
+    PointName name = PointName.of(source.now().getName());
+    source.stop();
+    ByteString topics =
+        Catalog.newBuilder().addTopics(CatalogTopic.newBuilder()).build().toByteString();
+    while (topics.size() < 4 << 20) {
+      topics = ByteString.copyFrom(topics.concat(topics).toByteArray());
+    }
+    folder.put(ObjectNames.catalog(folder.point(name).getCatalog()), topics);
+
+    assertThat(
+            rejected(
+                ERROR_REASON_BACKUP_DAMAGED, () -> target.restore(BackedCluster.clusterAt(url))))
+        .contains("it is forged");
+  }
+
+  /** The topic would take no writes for half a minute. */
+  @Test
+  void aLateRetryOfADeletionDoesNotCloseTheNextTopicOfThatName() {
+    var retry =
+        DeleteTopicRequest.newBuilder()
+            .setTopic("orders")
+            .setTopicId(source.topic("orders").getTopicId())
+            .build();
+    source.admin().deleteTopic(retry);
+    source.create("orders");
+
+    rejected(ERROR_REASON_WRONG_TOPIC_INCARNATION, () -> source.admin().deleteTopic(retry));
+
+    assertThat(source.nodes.router(1).image().isClosed((int) source.topic("orders").getTopicId()))
+        .isFalse();
   }
 
   /** Compaction would fail on that batch, on every replica and after every restart. */

@@ -128,7 +128,7 @@ public final class Backups implements AutoCloseable {
     } else if (now != null && !settings(backup).equals(settings(seen))) {
       now.wakeCollector();
     }
-    if (wanted) {
+    if (leadership != null) { // Also in a copy with a new id, whose backup does not run.
       closings.reopenExpired();
     }
     seen = backup;

@@ -44,7 +44,8 @@ public record BackupFirst(Router router, Backups backups) {
 
   private CompletableFuture<Long> run(
       List<TopicInfo> topics, boolean close, RequestContext context) {
-    List<Integer> ids = topics.stream().filter(this::covers).map(TopicInfo::topicId).toList();
+    List<Integer> ids =
+        topics.stream().filter(this::covers).map(TopicInfo::topicId).distinct().toList();
     if (ids.isEmpty()) {
       return CompletableFuture.completedFuture(0L);
     }

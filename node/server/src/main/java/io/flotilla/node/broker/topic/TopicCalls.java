@@ -28,10 +28,10 @@ import io.flotilla.proto.v1.TopicDeletion;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
  * Creates and deletes one or many topics, in one step on the metadata leader. Responds when this
@@ -255,8 +255,7 @@ public record TopicCalls(
     List<TopicInfo> atStake =
         request.getTopicsList().stream()
             .filter(topic -> !topic.getSkipBackup() && !topic.getValidateOnly())
-            .map(topic -> before.topic(topic.getTopic()))
-            .filter(Objects::nonNull)
+            .flatMap(topic -> named(topic, before))
             .toList();
     return backup
         .close(atStake, context)
@@ -269,6 +268,12 @@ public record TopicCalls(
                         stub -> stub.deleteTopics(exact)))
         .thenApply(response -> withWindow(repeated(exact, response, before), before))
         .thenCompose(response -> gone(exact, response, context));
+  }
+
+  /** Nothing if the deletion will be rejected: another topic of that name must stay open. */
+  private static Stream<TopicInfo> named(DeleteTopicRequest request, MetadataImage image) {
+    return Stream.ofNullable(image.topic(request.getTopic()))
+        .filter(topic -> request.getTopicId() == 0 || request.getTopicId() == topic.topicId());
   }
 
   /** Adds topic ids, so that a retry after an unknown outcome cannot delete a recreated topic. */

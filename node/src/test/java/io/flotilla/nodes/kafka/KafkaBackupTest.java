@@ -1,5 +1,6 @@
 package io.flotilla.nodes.kafka;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.node.bucket.FaultyBucket;
@@ -13,17 +14,47 @@ import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kafka's commits have metadata, so that the first step of a round can have much to upload. */
+/** Kafka's clients meet a bucket that is slow or down. */
 @Tag("campaign")
 class KafkaBackupTest {
 
   private static final int PARTITIONS = 250;
 
+  /** A consumer repeats a failed fetch without a pause. */
+  @Test
+  void aFetchOfEvictedEventsThatFailsTakesItsWaitTime(@TempDir Path dir) throws Exception {
+    Path url = dir.resolve("bucket");
+    try (KafkaCluster cluster = new KafkaCluster(1, dir);
+        var producer = cluster.producer();
+        var consumer = cluster.consumer("auto.offset.reset", "earliest");
+        FaultyBucket bucket = FaultyBucket.at(url)) {
+      cluster.nodes.flotilla(0, "topic", "create", "t", "--set", "local.bytes=0");
+      producer.send(new ProducerRecord<>("t", "a")).get();
+      cluster.nodes.flotilla(0, "backup", "start", url.toString(), "--interval", "200ms");
+      await()
+          .until(
+              () -> cluster.nodes.flotilla(0, "topic", "describe", "t").contains("0 B is local"));
+      bucket.fail(FaultyBucket.GETS);
+      consumer.assign(List.of(new TopicPartition("t", 0)));
+
+      assertThat(consumer.poll(Duration.ofSeconds(1))).isEmpty();
+
+      assertThat(consumer.metrics().values())
+          .filteredOn(one -> one.metricName().name().equals("fetch-total"))
+          .singleElement()
+          .matches(fetches -> (double) fetches.metricValue() < 10);
+      bucket.heal();
+      assertThat(consumer.poll(Duration.ofSeconds(30))).hasSize(1);
+    }
+  }
+
+  /** Kafka's commits have metadata, so that the first step of a round can have much to upload. */
   @Test
   void offsetsThatTakeLongToUploadDoNotStopTheBackup(@TempDir Path dir) throws Exception {
     Path url = dir.resolve("bucket");

@@ -86,7 +86,11 @@ final class RecordPart {
   boolean endsWait() {
     if (failure != null) {
       // On the single port, a client has no other leader to go to, and would ask again at once.
-      return !request.forwards() || !ErrorClass.isTransient(failure.reason());
+      // Neither does another leader help against a fault of the bucket.
+      ErrorReason reason = failure.reason();
+      return reason != ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE
+          && reason != ErrorReason.ERROR_REASON_BACKUP_DAMAGED
+          && (!request.forwards() || !ErrorClass.isTransient(reason));
     }
     return stopped || (isBehind() && space.bytes() > 0);
   }

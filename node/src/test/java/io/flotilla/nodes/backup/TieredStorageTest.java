@@ -147,7 +147,8 @@ class TieredStorageTest {
         () -> catchThrowable(() -> cluster.values("orders")),
         why -> why.toString().contains("is missing"));
     assertThat(rejected(ERROR_REASON_BACKUP_DAMAGED, () -> cluster.values("orders")))
-        .contains("offsets 0 to 1 of partition orders-0");
+        .contains("offsets 0 to 1 of partition orders-0")
+        .doesNotContain(url.toString());
     eventually(cluster::status, now -> now.toString().contains("offsets 0 to 1"));
 
     Files.move(aside, segment);

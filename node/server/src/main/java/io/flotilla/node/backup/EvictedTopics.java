@@ -2,6 +2,7 @@ package io.flotilla.node.backup;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.common.util.concurrent.RateLimiter;
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.backup.format.SegmentFile;
@@ -32,9 +33,13 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** What a node does for the events that are only in the bucket. Thread-safe. */
 record EvictedTopics(BackupNode node, BackupPeers peers) {
+  private static final Logger LOG = LoggerFactory.getLogger(EvictedTopics.class);
+  private static final RateLimiter WARNINGS = RateLimiter.create(0.1);
   private static final Duration FIND_MAX = Duration.ofMinutes(2);
 
   /** Reads a block from the folder of the last backup, which need not run or be this cluster's. */
@@ -60,13 +65,23 @@ record EvictedTopics(BackupNode node, BackupPeers peers) {
                 .setSegment(segment)
                 .build());
       }
+      String events =
+          SegmentFile.offsets(segment.getFirstOffset(), segment.getEndOffset())
+              + " of "
+              + image.nameOf(id);
+      if (WARNINGS.tryAcquire()) {
+        LOG.warn("evicted {} cannot be read: {}", events, why.getMessage());
+      }
+      // The cause names the bucket, which not every reader may know.
       throw new FlotillaException(
           why.reason(),
-          "%s of %s are only in the bucket: %s"
+          "only the bucket has %s, and %s. The log of node %d has the cause"
               .formatted(
-                  SegmentFile.offsets(segment.getFirstOffset(), segment.getEndOffset()),
-                  image.nameOf(id),
-                  why.getMessage()));
+                  events,
+                  BackupFolder.isDamage(why)
+                      ? "that object is missing or damaged"
+                      : "it cannot be read",
+                  node.router().nodeId()));
     }
   }
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class DiskRefusal {
   private DiskRefusal() {}
 
-  /** Null if they are allowed. Names the bucket if a topic's space depends on it. */
+  /** Null if they are allowed. Mentions the bucket if a topic's space depends on it. */
   static @Nullable FlotillaException of(
       long raftGroup, FullDisks disks, Supplier<MetadataImage> images) {
     if (disks.isEmpty()) {
@@ -30,8 +30,7 @@ final class DiskRefusal {
 
     String hint =
         image.backup().getRunning()
-            ? ". Tiered topics free space only while %s works: see flotilla backup status"
-                .formatted(image.backup().getUrl())
+            ? ". Tiered topics free space only while the bucket works: see flotilla backup status"
             : ". Tiered topics free no space, because the backup does not run";
     return new FlotillaException(
         full.reason(), full.getMessage() + hint, full.metadata(), null, null);

@@ -18,6 +18,7 @@ import io.flotilla.proto.internal.v1.RunBackupTaskResponse;
 import io.flotilla.proto.state.v1.AlterRestore;
 import io.flotilla.proto.state.v1.AlterTopic;
 import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.CreateTopic;
 import io.flotilla.proto.state.v1.DeleteTopic;
 import io.flotilla.proto.state.v1.MetadataCommand;
@@ -152,9 +153,11 @@ record ClusterTarget(BackupNode node, BackupPeers peers) implements RestoreTarge
       throw FlotillaException.notLeader(image.nameOf(id) + " has no leader at the moment", null);
     }
     TopicInfo topic = image.topic(id.topicId());
+    ConsumerGroupCommand group = command.getConsumerGroup();
     boolean fits =
         topic == null
-            ? image.isHidden(id.topicId()) && command.getConsumerGroup().hasImportGroup()
+            ? image.isHidden(id.topicId())
+                && (group.hasImportGroup() || (group.hasDelete() && image.isStandby()))
             : topic.isRestoring() && (command.hasImportBatches() || command.hasImportOffsets());
     if (!fits) {
       throw FlotillaException.invalid(image.nameOf(id) + " is not being restored");

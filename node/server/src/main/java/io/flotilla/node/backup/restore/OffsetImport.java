@@ -19,6 +19,7 @@ import io.flotilla.proto.state.v1.CatalogTopic;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
+import io.flotilla.proto.state.v1.DeleteGroup;
 import io.flotilla.proto.state.v1.GroupSubscription;
 import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.ImportGroup;
@@ -86,13 +87,43 @@ final class OffsetImport {
   }
 
   /** An offset may be left over from a deleted group. One above the floor cannot be. */
-  private boolean isLive(SavedOffset offset) {
-    ConsumerGroupState group = group(offset.getGroup());
-    SavedPartition coordinator = coordinator(Coordinators.of(offset.getGroup()));
-    long generation = offset.getState().getGeneration();
+  private boolean isLive(String name, long generation) {
+    ConsumerGroupState group = group(name);
+    SavedPartition coordinator = coordinator(Coordinators.of(name));
     return group != null
         ? generation >= group.getBornGeneration()
         : coordinator == null || generation > coordinator.generationFloor();
+  }
+
+  /** The first generation of each consumer group of the point. */
+  Map<String, Long> groups() {
+    Map<String, Long> born = new HashMap<>();
+    for (int i = 0; i < Coordinators.COUNT; i++) {
+      SavedPartition coordinator = coordinator(i);
+      if (coordinator != null) {
+        coordinator.groups().forEach((name, group) -> born.put(name, group.getBornGeneration()));
+      }
+    }
+    return born;
+  }
+
+  /**
+   * Deletes the groups that the source has deleted since, also if it has created them again. One
+   * that has members here stays. Returns whether there was any.
+   *
+   * @param earlier the {@link #groups} of an earlier point
+   */
+  boolean deleteGone(Map<String, Long> earlier) {
+    if (target.image().hiddenTopic() == null || !damage(saved).isEmpty()) {
+      return false;
+    }
+    var delete = ConsumerGroupCommand.newBuilder().setDelete(DeleteGroup.getDefaultInstance());
+    List<PartitionCommand> commands =
+        earlier.entrySet().stream()
+            .filter(group -> !isLive(group.getKey(), group.getValue()))
+            .map(group -> command(group.getKey(), delete.clone()))
+            .toList();
+    return !target.commit(commands).isEmpty();
   }
 
   /**
@@ -177,7 +208,10 @@ final class OffsetImport {
   }
 
   private void add(PartitionCopy copy, ImportOffsets page) {
-    List<SavedOffset> live = page.getOffsetsList().stream().filter(this::isLive).toList();
+    List<SavedOffset> live =
+        page.getOffsetsList().stream()
+            .filter(one -> isLive(one.getGroup(), one.getState().getGeneration()))
+            .toList();
     live.forEach(offset -> note(offset.getGroup(), copy));
     pages.add(new Page(copy, page.toBuilder().clearOffsets().addAllOffsets(live).build()));
     bytes += page.getSerializedSize();
@@ -249,16 +283,17 @@ final class OffsetImport {
         command.setKafka(group.getKafka());
       }
     }
+    return command(name, ConsumerGroupCommand.newBuilder().setImportGroup(command));
+  }
+
+  private PartitionCommand command(String name, ConsumerGroupCommand.Builder command) {
+    MetadataImage image = target.image();
     int coordinator = Coordinators.of(name);
     int hidden = requireNonNull(image.hiddenTopic()).topicId();
     return PartitionCommand.newBuilder()
         .setPartitionId(new PartitionId(hidden, coordinator).toLong())
         .setAgreedTimeUnixMs(time.unixMs())
-        .setConsumerGroup(
-            ConsumerGroupCommand.newBuilder()
-                .setGroup(name)
-                .setGenerationMin(image.generationMin(coordinator))
-                .setImportGroup(command))
+        .setConsumerGroup(command.setGroup(name).setGenerationMin(image.generationMin(coordinator)))
         .build();
   }
 }

@@ -44,6 +44,7 @@ final class Standby {
   // What this leader has imported, so that an unchanged partition costs nothing.
   private final Map<PartitionId, SavedLog> logs = new HashMap<>();
   private final Map<PartitionId, Offsets> offsets = new HashMap<>();
+  private Map<String, Long> groups = Map.of();
 
   private @Nullable SavedCluster saved;
   private @Nullable FlotillaException problem;
@@ -174,6 +175,10 @@ final class Standby {
 
   private void finish(RestoreJob job, SavedCluster point, List<List<PartitionCopy>> topics) {
     MetadataImage image = target.image();
+    OffsetImport savedGroups = new OffsetImport(point, target, context.time());
+    if (savedGroups.deleteGone(groups)) {
+      offsets.clear(); // The source removes the offsets of a deleted group only later.
+    }
     Map<PartitionCopy, Offsets> changed = new LinkedHashMap<>();
     for (PartitionCopy copy : Iterables.concat(topics)) {
       Cycle cycle = point.group(copy.index.raftGroup()).getManifest().getCycle();
@@ -200,6 +205,7 @@ final class Standby {
       return;
     }
     changed.forEach((copy, now) -> offsets.put(copy.target, now));
+    groups = savedGroups.groups();
     restorer.open(fresh);
     RestoreJob.Builder reached =
         RestoreJob.newBuilder().setReachedUnixMs(point.point().getBeganUnixMs());

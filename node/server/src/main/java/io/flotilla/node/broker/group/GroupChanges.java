@@ -180,6 +180,11 @@ record GroupChanges(
   CompletableFuture<DeleteGroupResponse> delete(
       DeleteGroupRequest request, RequestContext context) {
     JoinChecks.group(request.getGroup());
+    if (router.image().isStandby()) { // Offsets that do not change would not be imported again.
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_POLICY_VIOLATION,
+          "this cluster is a standby: delete consumer groups and their offsets at its source");
+    }
     CompletableFuture<?> done =
         request.getTopic().isEmpty()
             ? deleteGroup(request, context)

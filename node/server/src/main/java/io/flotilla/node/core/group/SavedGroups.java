@@ -72,6 +72,7 @@ public final class SavedGroups {
         command.getTopicsList().stream()
             .filter(topic -> group.remembered(topic.getTopicId()) == null)
             .toList();
+    command.getTopicsList().forEach(topic -> discover(topic, group, timeMs));
     long bytes = unknown.stream().mapToLong(GroupMemory::bytes).sum();
     memory.require(0, bytes); // One user whose share is full must not stop a restore.
     memory.charge(group.row().getName(), group.row().getOwner(), bytes);
@@ -87,6 +88,25 @@ public final class SavedGroups {
     }
     if (group.members.isEmpty()) {
       group.touch(timeMs);
+    }
+  }
+
+  /**
+   * A member that has joined before the import has not seen which partitions are new to its group,
+   * and would skip their events. It learns that only from a new assignment.
+   */
+  private static void discover(GroupTopic saved, ConsumerGroup group, long timeMs) {
+    int id = saved.getTopicId();
+    GroupTopic known = group.remembered(id);
+    if (known == null || known.getFirstDiscovered() <= saved.getFirstDiscovered()) {
+      return;
+    }
+    GroupTopic merged = known.toBuilder().setFirstDiscovered(saved.getFirstDiscovered()).build();
+    group.left.replace(id, merged);
+    if (group.topics.replace(id, merged) != null && !group.row().hasKafka()) {
+      group.members.clear();
+      group.fenceDue = true;
+      group.addEvent(timeMs, "all members were removed after a restore");
     }
   }
 }

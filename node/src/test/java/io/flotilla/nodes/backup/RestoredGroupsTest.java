@@ -1,0 +1,168 @@
+package io.flotilla.nodes.backup;
+
+import static io.flotilla.nodes.backup.BackedCluster.clusterAt;
+import static io.flotilla.nodes.backup.BackedCluster.eventually;
+import static io.flotilla.nodes.backup.BackedCluster.rejected;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_GROUP_NOT_FOUND;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_POLICY_VIOLATION;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.GroupConsumer;
+import io.flotilla.client.GroupOptions;
+import io.flotilla.client.StartPosition;
+import io.flotilla.node.backup.format.ObjectNames;
+import io.flotilla.node.bucket.FaultyBucket;
+import io.flotilla.proto.types.v1.Event;
+import io.flotilla.proto.v1.AlterTopicRequest;
+import io.flotilla.proto.v1.ConsumerGroup;
+import io.flotilla.proto.v1.DeleteGroupRequest;
+import io.flotilla.proto.v1.DescribeGroupRequest;
+import io.flotilla.proto.v1.GroupAdminServiceGrpc;
+import io.flotilla.proto.v1.PromoteClusterRequest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Consumer groups change, or begin too early, while a standby or a restore copies them. */
+@Timeout(90)
+class RestoredGroupsTest {
+
+  @TempDir static Path dir;
+  private static BackedCluster source;
+  private static BackedCluster target;
+
+  private Path url = dir;
+  private FaultyBucket bucket;
+
+  @BeforeAll
+  static void startClusters() throws Exception {
+    source = new BackedCluster(1, dir.resolve("source"));
+    target = new BackedCluster(1, dir.resolve("target"));
+  }
+
+  @AfterAll
+  static void stopClusters() {
+    source.close();
+    target.close();
+  }
+
+  @BeforeEach
+  void startTheBackup() throws IOException {
+    url = Files.createTempDirectory(dir, "bucket");
+    bucket = FaultyBucket.at(url);
+    source.create("orders");
+    source.publish("orders", "a");
+    source.start(url, Duration.ofDays(7));
+  }
+
+  @AfterEach
+  void forgetAll() {
+    bucket.heal();
+    source.clear();
+    target.clear();
+    bucket.close();
+  }
+
+  private void follow() {
+    source.now();
+    String id = target.restore(clusterAt(url).setFollow(true)).getId();
+    eventually(() -> target.restore(id), standby -> standby.getCheckedUnixMs() > 0);
+  }
+
+  private static void promote() {
+    source.now();
+    target.backup().promoteCluster(PromoteClusterRequest.getDefaultInstance());
+  }
+
+  private static void delete(BackedCluster cluster, String group) {
+    GroupAdminServiceGrpc.newBlockingStub(cluster.channel())
+        .deleteGroup(DeleteGroupRequest.newBuilder().setGroup(group).build());
+  }
+
+  private static ConsumerGroup describe(BackedCluster cluster, String group) {
+    return GroupAdminServiceGrpc.newBlockingStub(cluster.channel())
+        .describeGroup(DescribeGroupRequest.newBuilder().setGroup(group).build())
+        .getGroup();
+  }
+
+  /** Groups would pile up until the coordinators' limit stops the standby. */
+  @Test
+  void aStandbyDeletesTheGroupsThatItsSourceHasDeleted() {
+    source.create("refunds");
+    source.publish("refunds", "r");
+    for (String group : List.of("deleted", "replaced", "kept")) {
+      source.commit(group, "orders", 1);
+    }
+    follow();
+
+    delete(source, "deleted");
+    delete(source, "replaced");
+    source.commit("replaced", "refunds", 1);
+    promote();
+
+    assertThat(target.committed("replaced", "orders")).isEqualTo(-1);
+    assertThat(target.committed("replaced", "refunds")).isEqualTo(1);
+    assertThat(target.committed("kept", "orders")).isEqualTo(1);
+    rejected(ERROR_REASON_GROUP_NOT_FOUND, () -> describe(target, "deleted"));
+  }
+
+  /** All groups of a standby look unused. Offsets that do not change would not come back. */
+  @Test
+  void nobodyElseDeletesTheGroupsOfAStandby() {
+    source.commit("idle", "orders", 1);
+    follow();
+
+    try {
+      rejected(ERROR_REASON_POLICY_VIOLATION, () -> delete(target, "idle"));
+    } finally {
+      promote();
+    }
+
+    assertThat(target.committed("idle", "orders")).isEqualTo(1);
+  }
+
+  @Test
+  void aMemberThatJoinsBeforeItsGroupIsRestoredReadsTheNewPartitionsFromTheirStart() {
+    source.nodes.flotilla(
+        0, "subscribe", "orders", "--group", "early", "--from", "earliest", "--max", "1");
+    source
+        .admin()
+        .alterTopic(AlterTopicRequest.newBuilder().setTopic("orders").setPartitions(2).build());
+    source.publish("orders", 1, Event.newBuilder().setValue(ByteString.copyFromUtf8("unread")));
+    source.now();
+    source.stop();
+    bucket.hang((kind, name) -> name.contains(ObjectNames.GROUPS));
+    target.backup().restoreCluster(clusterAt(url).build());
+    eventually(bucket::waiting, reads -> reads > 0);
+    GroupOptions options =
+        GroupOptions.builder().group("early").topics("orders").from(StartPosition.latest()).build();
+    List<String> read = new ArrayList<>();
+
+    try (FlotillaClient client = FlotillaClient.builder(target.nodes.servers().get(0)).build();
+        GroupConsumer member = client.join(options)) {
+      eventually(() -> describe(target, "early"), group -> group.getMemberCount() == 1);
+      bucket.heal();
+      await()
+          .pollInSameThread()
+          .atMost(Duration.ofSeconds(20))
+          .untilAsserted(
+              () -> {
+                member.poll(Duration.ofMillis(100)).forEach(one -> read.add(one.valueText()));
+                assertThat(read).containsExactly("unread");
+              });
+    }
+  }
+}

@@ -55,6 +55,15 @@ final class GroupMemory {
     }
   }
 
+  /**
+   * Whether a restore may record more topics of a user's groups. The source need not have recorded
+   * them, so they can be any number. A quarter leaves room for the groups that are still to come.
+   */
+  boolean mayRestore(long owner, long bytes) {
+    long own = byOwner.getOrDefault(owner, 0L) + bytes;
+    return 3 * own < GroupLimits.COORDINATOR_BYTES_MAX - total - bytes;
+  }
+
   /** Counts bytes until the group is measured again. */
   void charge(String name, long owner, long bytes) {
     byGroup.computeIfAbsent(name, any -> new HashMap<>()).merge(owner, bytes, Long::sum);

@@ -5,6 +5,7 @@ import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.CoordinatorCounters;
+import io.flotilla.proto.state.v1.GroupSubscription;
 import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.ImportGroup;
 import io.flotilla.proto.state.v1.SavedGroupPage;
@@ -74,8 +75,6 @@ public final class SavedGroups {
             .toList();
     command.getTopicsList().forEach(topic -> discover(topic, group, timeMs));
     long bytes = unknown.stream().mapToLong(GroupMemory::bytes).sum();
-    memory.require(0, bytes); // One user whose share is full must not stop a restore.
-    memory.charge(group.row().getName(), group.row().getOwner(), bytes);
     if (isNew) {
       group.change(row -> row.addAllSubscriptions(command.getSubscriptionsList()));
       group.change(
@@ -83,12 +82,23 @@ public final class SavedGroups {
               command.hasKafka() ? row.setKafka(command.getKafka()).setListsAllTopics(true) : row);
       group.addEvent(timeMs, "was restored from a backup");
     }
-    for (GroupTopic topic : unknown) {
-      group.left.put(topic.getTopicId(), topic.toBuilder().setLeftUnixMs(timeMs).build());
+    if (bytes == 0 || memory.mayRestore(group.row().getOwner(), bytes)) {
+      memory.charge(group.row().getName(), group.row().getOwner(), bytes);
+      for (GroupTopic topic : unknown) {
+        group.left.put(topic.getTopicId(), topic.toBuilder().setLeftUnixMs(timeMs).build());
+      }
+    } else {
+      group.change(SavedGroups::withUnlistedTopics);
     }
     if (group.members.isEmpty()) {
       group.touch(timeMs);
     }
+  }
+
+  /** The group keeps its offsets in such topics, and reads from the start where it has none. */
+  private static ConsumerGroupState.Builder withUnlistedTopics(ConsumerGroupState.Builder row) {
+    row.getSubscriptionsBuilderList().forEach(GroupSubscription.Builder::clearFirstNewTopicId);
+    return row.clearListsAllTopics();
   }
 
   /**

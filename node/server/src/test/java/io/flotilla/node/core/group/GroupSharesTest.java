@@ -1,8 +1,10 @@
 package io.flotilla.node.core.group;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
+import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.ImportGroup;
 import io.flotilla.proto.state.v1.OpenGroup;
 import io.flotilla.proto.state.v1.UpdateTopics;
@@ -49,6 +51,23 @@ class GroupSharesTest {
     assertThat(accepted(1, i -> join(MALLORY, "more", i))).isZero();
     assertThat(accepted(1, i -> join(VICTOR, "more", i))).isOne();
     assertThat(accepted(1, i -> restored())).as("a restore ignores the shares").isOne();
+  }
+
+  /** At the source, offsets without a member and unread new topics take none of this memory. */
+  @Test
+  void restoredGroupsWithManyTopicsDoNotStopTheRestore() {
+    ImportGroup.Builder large = restored().getImportGroup().toBuilder();
+    large.getTopicsBuilderList().forEach(topic -> topic.setName("x".repeat(240)));
+    large.addSubscriptionsBuilder().setPattern("t*").setFirstNewTopicId(1_000);
+    ImportGroup built = large.build();
+
+    assertThat(accepted(120, i -> Groups.open().setImportGroup(built).setGroup("m" + i)))
+        .isEqualTo(120);
+    accepted(1, i -> Groups.open().setImportGroup(large.setOwner(VICTOR)));
+
+    assertThat(groups.image().state().getLeftCount()).isEqualTo(999);
+    ConsumerGroupState last = requireNonNull(groups.images().get("m119")).state();
+    assertThat(Discovery.isNew(last, 1, "t1")).as("it skips no event").isTrue();
   }
 
   @Test

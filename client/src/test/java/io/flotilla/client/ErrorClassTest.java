@@ -58,7 +58,8 @@ class ErrorClassTest extends ConsumerFixture {
     // After a node's own fault, a producer asks another node for its session.
     boolean nodeFault =
         reason == ErrorReason.ERROR_REASON_INTERNAL
-            || reason == ErrorReason.ERROR_REASON_CORRUPT_DATA;
+            || reason == ErrorReason.ERROR_REASON_CORRUPT_DATA
+            || reason == ErrorReason.ERROR_REASON_BACKUP_DAMAGED; // Its status is DATA_LOSS, too.
     assertThat(succeeds(published)).isEqualTo(expected == ErrorClass.TRANSIENT || nodeFault);
     boolean fenced = reason == ErrorReason.ERROR_REASON_PRODUCER_FENCED;
     (fenced ? client.producer() : producer).publish("t", 0, Event.of("later")).join();

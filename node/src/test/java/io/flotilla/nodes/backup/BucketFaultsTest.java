@@ -239,6 +239,8 @@ class BucketFaultsTest {
 
     assertThat(source.until(id).getState()).isEqualTo(RESTORE_STATE_DONE);
     source.nodes.begin(leader).join();
+    // A node that has just started asks a stub to retry, until it has the newest metadata.
+    eventually(() -> source.topic("copy").getRestore(), String::isEmpty);
     assertThat(source.events("copy", 0)).isEqualTo(source.events("orders", 0));
     assertThat(source.committed("readers", "copy")).isEqualTo(9);
   }

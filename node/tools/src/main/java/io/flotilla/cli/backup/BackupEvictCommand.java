@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
       "exceed local.time or local.bytes. Lower those settings first to evict more."
     })
 @Examples(
-    value = {"flotilla backup evict orders"},
+    value = {"flotilla backup evict orders", "flotilla backup evict orders --yes"},
     seeAlso = {"flotilla backup status", "flotilla topic describe"})
 final class BackupEvictCommand extends ClusterAction<BackupEvictCommand.Output> {
 

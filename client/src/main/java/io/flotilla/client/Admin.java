@@ -61,9 +61,7 @@ public interface Admin {
    *
    * @param beforeOffset 0 to the end of the log; {@link #END} deletes all events
    */
-  default long trimPartition(String topic, int partition, long beforeOffset) {
-    return trimPartition(topic, partition, beforeOffset, false).logStart();
-  }
+  long trimPartition(String topic, int partition, long beforeOffset);
 
   /**
    * Like {@link #trimPartition(String, int, long)}, and says how long the events can be restored.
@@ -96,9 +94,7 @@ public interface Admin {
    *
    * @param topics 5,000 at most
    */
-  default List<TopicResult> deleteTopics(List<String> topics) {
-    return deleteTopics(topics, false);
-  }
+  List<TopicResult> deleteTopics(List<String> topics);
 
   /**
    * Like {@link #deleteTopics(List)}.

@@ -165,6 +165,11 @@ public final class AdminCalls implements Admin {
   }
 
   @Override
+  public long trimPartition(String topic, int partition, long beforeOffset) {
+    return trimPartition(topic, partition, beforeOffset, false).logStart();
+  }
+
+  @Override
   public PartitionTrim trimPartition(
       String topic, int partition, long beforeOffset, boolean skipBackup) {
     Arguments.notNull("topic", topic);
@@ -200,6 +205,11 @@ public final class AdminCalls implements Admin {
     long id = admin(stub -> stub.deleteTopic(request), UnaryCalls.Repeat.ONCE).getTopicId();
     topology.forget(topic);
     return id;
+  }
+
+  @Override
+  public List<TopicResult> deleteTopics(List<String> topics) {
+    return deleteTopics(topics, false);
   }
 
   @Override

@@ -170,6 +170,10 @@
             </goals>
             <configuration>
               <skip>false</skip>
+              <!-- With two such files on its class path, Logback prints its own status. -->
+              <excludes>
+                <exclude>logback-test.xml</exclude>
+              </excludes>
             </configuration>
           </execution>
         </executions>

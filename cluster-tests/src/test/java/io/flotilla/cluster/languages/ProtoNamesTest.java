@@ -8,6 +8,7 @@ import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.proto.v1.AccessServiceOuterClass;
+import io.flotilla.proto.v1.BackupServiceOuterClass;
 import io.flotilla.proto.v1.ClusterServiceOuterClass;
 import io.flotilla.proto.v1.GroupService;
 import io.flotilla.proto.v1.JoinServiceOuterClass;
@@ -101,6 +102,7 @@ class ProtoNamesTest {
     List<FileDescriptorProto> files =
         Stream.of(
                 AccessServiceOuterClass.getDescriptor(),
+                BackupServiceOuterClass.getDescriptor(),
                 ClusterServiceOuterClass.getDescriptor(),
                 GroupService.getDescriptor(),
                 JoinServiceOuterClass.getDescriptor())

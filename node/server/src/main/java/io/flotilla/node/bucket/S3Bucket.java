@@ -139,7 +139,7 @@ final class S3Bucket implements Bucket {
     }
     byte[] bytes = new byte[BucketRules.checkedSize(response.contentLength())];
     try {
-      // The JDK reports a connection that closes early as the normal end of the body.
+      // JDK 17 reports a connection that closes early as the normal end of the body.
       if (body.readNBytes(bytes, 0, bytes.length) < bytes.length) {
         throw new IOException("the answer ended early");
       }

@@ -106,7 +106,8 @@ class S3FaultsTest {
 
     assertThat(bucket.get("a")).isEqualTo(TEXT);
     cuts.set(100);
-    assertFault(() -> bucket.get("a")).contains("ended early");
+    // Newer JDKs notice that themselves.
+    assertFault(() -> bucket.get("a")).containsAnyOf("ended early", "Premature EOF");
   }
 
   @Test

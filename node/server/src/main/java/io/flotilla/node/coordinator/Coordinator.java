@@ -126,6 +126,13 @@ final class Coordinator {
     return FlotillaException.notLeader("this node does not lead coordinator " + number, null);
   }
 
+  /** Rejects the commands by which clients create groups, or make them larger, on a standby. */
+  static void requireAllowed(ConsumerGroupCommand command, MetadataImage image) {
+    if (command.hasJoin() || command.hasOpen() || command.hasNoteTopics()) {
+      image.requireNoStandby();
+    }
+  }
+
   /** Opens a member's session. */
   Session open(SessionJoin join, MemberLink link) {
     Session session = new Session(join.getGroup(), join.getNodeId(), link);

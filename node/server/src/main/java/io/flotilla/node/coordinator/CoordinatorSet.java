@@ -169,6 +169,7 @@ public final class CoordinatorSet implements AutoCloseable {
     Function<Partition, CompletableFuture<AppendOutcome>> propose =
         led -> {
           FeatureLevel.requireSeen(command, metadata.get().featureLevel());
+          Coordinator.requireAllowed(command, metadata.get());
           long generationMin = metadata.get().generationMin(number);
           var stamped = command.toBuilder().setGenerationMin(generationMin).build();
           return led.committer().consumerGroupCommand(led.id(), stamped, time.unixMs());

@@ -181,6 +181,7 @@ final class KafkaCoordinator {
 
   private CompletableFuture<KafkaCallResponse> join(
       KafkaCallRequest request, @Nullable GroupImage image) {
+    host.metadata().get().requireNoStandby();
     String id = request.getMemberId();
     boolean dynamic = request.getInstanceId().isEmpty();
     if (id.isEmpty() && dynamic && request.getJoin().getIdRequired()) {

@@ -120,6 +120,15 @@ public record MetadataImage(
     return RestoreCommands.follows(backup);
   }
 
+  /** A standby's consumer groups never expire, so its own would leave no room for the source's. */
+  public void requireNoStandby() {
+    if (isStandby()) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_RESTORING,
+          "this cluster is a standby, and serves no consumer groups until it is promoted");
+    }
+  }
+
   /** The topics that a restore has created and not opened. */
   public List<TopicInfo> restoringTopics(long restore) {
     return topics.values().stream().filter(t -> t.restoring().getRestore() == restore).toList();

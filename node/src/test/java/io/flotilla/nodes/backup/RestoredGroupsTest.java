@@ -5,6 +5,7 @@ import static io.flotilla.nodes.backup.BackedCluster.eventually;
 import static io.flotilla.nodes.backup.BackedCluster.rejected;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_GROUP_NOT_FOUND;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_POLICY_VIOLATION;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,6 +16,11 @@ import io.flotilla.client.GroupOptions;
 import io.flotilla.client.StartPosition;
 import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.bucket.FaultyBucket;
+import io.flotilla.node.model.Coordinators;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.router.Router;
+import io.flotilla.proto.state.v1.ConsumerGroupCommand;
+import io.flotilla.proto.state.v1.GroupSubscription;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.v1.AlterTopicRequest;
 import io.flotilla.proto.v1.ConsumerGroup;
@@ -27,7 +33,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -132,6 +140,70 @@ class RestoredGroupsTest {
     }
 
     assertThat(target.committed("idle", "orders")).isEqualTo(1);
+  }
+
+  /** Its groups neither expire nor can be deleted, so they would fill the coordinators for good. */
+  @Test
+  void aGroupBeginsOnAStandbyOnlyAfterThePromotion() {
+    follow();
+    GroupOptions options =
+        GroupOptions.builder().group("own").topics("orders").from(StartPosition.earliest()).build();
+
+    try (FlotillaClient client = FlotillaClient.builder(target.nodes.servers().get(0)).build();
+        GroupConsumer member = client.join(options)) {
+      try {
+        target.commit("stray", "orders", 1);
+        assertThat(member.poll(Duration.ofMillis(300))).isEmpty();
+        rejected(ERROR_REASON_GROUP_NOT_FOUND, () -> describe(target, "stray"));
+        rejected(ERROR_REASON_GROUP_NOT_FOUND, () -> describe(target, "own"));
+      } finally {
+        promote();
+      }
+
+      await().pollInSameThread().until(() -> !member.poll(Duration.ofMillis(100)).isEmpty());
+    }
+  }
+
+  @Test
+  void aGroupThatDoesNotFitStopsNoEventsAndCanBeDeletedAtTheSource() {
+    source.commit("first", "orders", 0);
+    follow();
+    String filler = fillTheCoordinatorOf("late");
+
+    try {
+      source.commit("late", "orders", 1);
+      source.now();
+      source.publish("orders", "b");
+      eventually(() -> target.values("orders"), values -> values.size() == 2);
+      delete(source, "late");
+      source.commit("first", "orders", 2);
+    } finally {
+      promote();
+      delete(target, filler);
+    }
+
+    assertThat(target.committed("first", "orders")).isEqualTo(2);
+  }
+
+  /** Returns the name of the group that takes all its memory. */
+  private static String fillTheCoordinatorOf(String group) {
+    int number = Coordinators.of(group);
+    String name =
+        Stream.iterate("x", shorter -> shorter + "y")
+            .filter(one -> Coordinators.of(one) == number)
+            .findFirst()
+            .orElseThrow();
+    Router router = target.nodes.router(1);
+    PartitionId id = requireNonNull(router.image().hiddenTopic()).partition(number);
+    ConsumerGroupCommand.Builder command = ConsumerGroupCommand.newBuilder().setGroup(name);
+    command
+        .getImportGroupBuilder()
+        .addAllSubscriptions(Collections.nCopies(330_000, GroupSubscription.getDefaultInstance()));
+    requireNonNull(router.local(id))
+        .committer()
+        .consumerGroupCommand(id, command.build(), System.currentTimeMillis())
+        .join();
+    return name;
   }
 
   @Test

@@ -241,6 +241,10 @@ public final class Restores {
     if (!now.job().getCreated()) {
       lacks.add("the topics are not created yet");
     }
+    RunningRestore one = running.get(number);
+    if (one != null && !one.restorer.isCheckedSinceRecovery()) {
+      lacks.add("what a forced recovery may have lost is not imported again yet");
+    }
     lacks.addAll(lacks(node.image().restoringTopics(number)));
     if (!lacks.isEmpty() && !partial) {
       throw new FlotillaException(

@@ -95,26 +95,29 @@ final class OffsetImport {
         : coordinator == null || generation > coordinator.generationFloor();
   }
 
-  /** The first generation of each consumer group of the point. */
-  Map<String, Long> groups() {
-    Map<String, Long> born = new HashMap<>();
+  /** Adds the first generation of each consumer group of the point that is not listed yet. */
+  void addGroups(Map<String, Long> born) {
     for (int i = 0; i < Coordinators.COUNT; i++) {
       SavedPartition coordinator = coordinator(i);
       if (coordinator != null) {
-        coordinator.groups().forEach((name, group) -> born.put(name, group.getBornGeneration()));
+        coordinator
+            .groups()
+            .forEach((name, group) -> born.putIfAbsent(name, group.getBornGeneration()));
       }
     }
-    return born;
   }
 
   /**
    * Deletes the groups that the source has deleted since, also if it has created them again. One
    * that has members here stays. Returns whether there was any.
    *
-   * @param earlier the {@link #groups} of an earlier point
+   * @param earlier from {@link #addGroups} of earlier points; the deleted ones are removed
    */
   boolean deleteGone(Map<String, Long> earlier) {
-    if (target.image().hiddenTopic() == null || !damage(saved).isEmpty()) {
+    if (target.image().hiddenTopic() == null) {
+      earlier.clear(); // None was imported.
+    }
+    if (!damage(saved).isEmpty()) {
       return false;
     }
     var delete = ConsumerGroupCommand.newBuilder().setDelete(DeleteGroup.getDefaultInstance());
@@ -123,7 +126,9 @@ final class OffsetImport {
             .filter(group -> !isLive(group.getKey(), group.getValue()))
             .map(group -> command(group.getKey(), delete.clone()))
             .toList();
-    return !target.commit(commands).isEmpty();
+    List<AppendOutcome> outcomes = target.commit(commands);
+    commands.forEach(done -> earlier.remove(done.getConsumerGroup().getGroup()));
+    return !outcomes.isEmpty();
   }
 
   /**

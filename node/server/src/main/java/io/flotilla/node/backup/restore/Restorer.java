@@ -6,6 +6,7 @@ import com.google.common.collect.Lists;
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.PointName;
 import io.flotilla.node.core.metadata.MetadataLimits;
+import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.AlterRestore;
@@ -23,6 +24,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,6 +73,13 @@ public final class Restorer {
     return standby.checkedUnixMs();
   }
 
+  /**
+   * Whether a standby has imported a whole point since the last forced recovery of a Raft group.
+   */
+  public boolean isCheckedSinceRecovery() {
+    return standby.isCheckedSinceRecovery();
+  }
+
   /** The restore as the metadata has it now. */
   RestoreJob job() {
     return target.image().backup().getRestoresList().stream()
@@ -110,6 +119,16 @@ public final class Restorer {
     return AlterRestore.newBuilder().setNumber(number);
   }
 
+  /**
+   * The forced recoveries of the Raft groups that had any. One may undo imports. A recovery of the
+   * metadata ends this leadership.
+   */
+  Map<Long, Integer> recoveries() {
+    return target.image().groups().values().stream()
+        .filter(group -> group.recoveries() > 0)
+        .collect(Collectors.toMap(RaftGroupInfo::group, RaftGroupInfo::recoveries));
+  }
+
   /** Creates the users and the topics, once. A topic that is then deleted stays deleted. */
   void create(RestoreJob job, SavedCluster point, TopicSync sync) {
     if (!job.getCreated()) {
@@ -124,6 +143,7 @@ public final class Restorer {
   }
 
   private void importAll(RestoreJob job, SavedCluster point, TopicSync sync) {
+    Map<Long, Integer> recoveries = recoveries();
     List<List<PartitionCopy>> topics = plan(point, sync, topic -> true);
     FlotillaException failure = null;
     long setBytesMax = FIRST_SET_BYTES;
@@ -138,6 +158,9 @@ public final class Restorer {
       List<List<PartitionCopy>> complete =
           set.stream().filter(one -> failure(one) == null).toList();
       importOffsets(job, point, complete.stream().flatMap(List::stream).toList(), complete);
+      if (!recoveries.equals(recoveries())) {
+        throw FlotillaException.notLeader("it checks its imports after a forced recovery", null);
+      }
       open(complete);
       for (List<PartitionCopy> topic : set) {
         failure = failure != null ? failure : failure(topic);
@@ -170,9 +193,12 @@ public final class Restorer {
     List<List<PartitionCopy>> topics =
         wanted.stream()
             .map(
-                one ->
-                    PartitionCopy.of(
-                        point, one, requireNonNull(present.get(one.getTopicId())).topicId()))
+                one -> {
+                  TopicInfo here = requireNonNull(present.get(one.getTopicId()));
+                  return PartitionCopy.of(point, one, here.topicId()).stream()
+                      .limit(here.partitionCount()) // A standby may have no room for more.
+                      .toList();
+                })
             .toList();
     copies = topics.stream().flatMap(List::stream).toList();
     return topics;

@@ -44,13 +44,15 @@ final class Standby {
   // What this leader has imported, so that an unchanged partition costs nothing.
   private final Map<PartitionId, SavedLog> logs = new HashMap<>();
   private final Map<PartitionId, Offsets> offsets = new HashMap<>();
-  private Map<String, Long> groups = Map.of();
+  private final Map<String, Long> groups = new HashMap<>();
+  private Map<Long, Integer> recoveries = Map.of();
 
   private @Nullable SavedCluster saved;
   private @Nullable FlotillaException problem;
   private int importedTopics = -1;
   private long skippedNumber;
   private volatile long checkedUnixMs;
+  private volatile Map<Long, Integer> checkedRecoveries = Map.of();
 
   Standby(Restorer restorer, BackupFolder folder, RestoreTarget target, RestoreContext context) {
     this.restorer = restorer;
@@ -63,8 +65,19 @@ final class Standby {
     return checkedUnixMs;
   }
 
+  boolean isCheckedSinceRecovery() {
+    return checkedRecoveries.entrySet().containsAll(restorer.recoveries().entrySet());
+  }
+
   /** Imports the current point if that is not done, and moves on to the next one. */
   Duration step(RestoreJob job) {
+    Map<Long, Integer> recovered = restorer.recoveries();
+    if (!recovered.equals(recoveries)) {
+      recoveries = recovered;
+      logs.clear();
+      offsets.clear();
+      importedTopics = -1;
+    }
     PointName name = PointName.of(job.getPoint());
     SavedCluster point = current(name);
     int topics = target.image().restoringTopics(job.getNumber()).size();
@@ -72,10 +85,11 @@ final class Standby {
       importedTopics = -1;
       problem = null;
       importPoint(job, point);
+      checkedRecoveries = problem == null && name.whole() ? recovered : checkedRecoveries;
       importedTopics = target.image().restoringTopics(job.getNumber()).size();
     }
     long asked = context.time().unixMs();
-    if (advance(restorer.job(), name, point)) {
+    if (!recoveries.equals(restorer.recoveries()) || advance(restorer.job(), name, point)) {
       return Duration.ZERO;
     }
     if (problem != null) {
@@ -112,7 +126,14 @@ final class Standby {
         && point.name().number() >= PointName.of(job.getUsersPoint()).number()) {
       sync.users(point.catalog().getAccessList());
     }
-    sync.topics();
+    try {
+      sync.topics();
+    } catch (FlotillaException why) {
+      if (why.reason() != ErrorReason.ERROR_REASON_PARTITION_LIMIT) {
+        throw why;
+      }
+      problem = why; // The other topics go on, and a later point may delete this one.
+    }
     List<List<PartitionCopy>> topics =
         new ArrayList<>(
             restorer.plan(point, sync, topic -> topic.restoring().getStopped().isEmpty()));
@@ -179,6 +200,7 @@ final class Standby {
     if (savedGroups.deleteGone(groups)) {
       offsets.clear(); // The source removes the offsets of a deleted group only later.
     }
+    savedGroups.addGroups(groups); // Also an import that fails may create some.
     Map<PartitionCopy, Offsets> changed = new LinkedHashMap<>();
     for (PartitionCopy copy : Iterables.concat(topics)) {
       Cycle cycle = point.group(copy.index.raftGroup()).getManifest().getCycle();
@@ -198,14 +220,13 @@ final class Standby {
     try {
       restorer.importOffsets(job, point, List.copyOf(changed.keySet()), fresh);
     } catch (FlotillaException why) {
-      if (!BackupFolder.isDamage(why)) {
+      if (!BackupFolder.isDamage(why) && why.reason() != ErrorReason.ERROR_REASON_GROUP_LIMIT) {
         throw why;
       }
-      problem = why;
+      problem = why; // A later point may replace the object, or delete groups.
       return;
     }
     changed.forEach((copy, now) -> offsets.put(copy.target, now));
-    groups = savedGroups.groups();
     restorer.open(fresh);
     RestoreJob.Builder reached =
         RestoreJob.newBuilder().setReachedUnixMs(point.point().getBeganUnixMs());

@@ -44,14 +44,25 @@ record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreC
         .collect(Collectors.toMap(topic -> topic.restoring().getSourceTopicId(), topic -> topic));
   }
 
-  /** Deletes, changes and creates topics. One that has stopped following stays as it is. */
+  /**
+   * Deletes, changes and creates topics. One that has stopped following stays as it is. If one does
+   * not fit, that is thrown after the others are done.
+   */
   void topics() {
     Map<Long, CatalogTopic> wanted = new LinkedHashMap<>();
     wanted().forEach(topic -> wanted.put(topic.getTopicId(), topic));
+    Map<String, FlotillaException> errors = new TreeMap<>();
     for (TopicInfo topic : present().values()) {
       CatalogTopic saved = wanted.remove(topic.restoring().getSourceTopicId());
-      if (topic.restoring().getStopped().isEmpty()) {
-        follow(topic, saved);
+      try {
+        if (topic.restoring().getStopped().isEmpty()) {
+          follow(topic, saved);
+        }
+      } catch (FlotillaException why) {
+        if (why.reason() != ErrorReason.ERROR_REASON_PARTITION_LIMIT) {
+          throw why;
+        }
+        errors.put(topic.name(), why);
       }
     }
     MetadataImage image = target.image();
@@ -60,7 +71,7 @@ record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreC
             .map(saved -> creation(saved, nodes(image)))
             .filter(topic -> !job.getFollow() || image.topic(topic.getName()) == null)
             .toList();
-    Map<String, FlotillaException> errors = new TreeMap<>(target.createTopics(missing));
+    errors.putAll(target.createTopics(missing));
     List<CreateTopic> shared = new ArrayList<>();
     for (CreateTopic topic : missing) {
       FlotillaException why = errors.get(topic.getName());
@@ -74,9 +85,10 @@ record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreC
     }
     errors.putAll(target.createTopics(shared));
     for (Map.Entry<String, FlotillaException> first : errors.entrySet()) {
+      String what = image.topic(first.getKey()) == null || !job.getFollow() ? "be created" : "grow";
       throw new FlotillaException(
           first.getValue().reason(),
-          "topic " + first.getKey() + " cannot be created: " + first.getValue().getMessage());
+          "topic " + first.getKey() + " cannot " + what + ": " + first.getValue().getMessage());
     }
   }
 

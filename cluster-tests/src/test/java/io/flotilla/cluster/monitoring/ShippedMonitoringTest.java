@@ -120,14 +120,14 @@ class ShippedMonitoringTest {
   }
 
   @Test
-  void theDashboardHasTwentyPanelsInFiveRows() throws IOException {
+  void theDashboardHasFewPanelsAndDescribesEach() throws IOException {
     List<JsonNode> rows = new ArrayList<>();
     List<JsonNode> panels = new ArrayList<>();
     Shipped.dashboard()
         .get("panels")
         .forEach(one -> (one.get("type").asText().equals("row") ? rows : panels).add(one));
-    assertThat(rows).hasSize(5);
-    assertThat(panels).hasSize(20);
+    assertThat(rows).hasSize(6);
+    assertThat(panels).hasSize(22);
     assertThat(panels)
         .allSatisfy(panel -> assertThat(panel.get("description").asText()).isNotEmpty());
   }
@@ -139,7 +139,7 @@ class ShippedMonitoringTest {
             .filter(line -> line.startsWith("## "))
             .map(line -> line.substring(3))
             .toList();
-    assertThat(Shipped.rules()).hasSize(13);
+    assertThat(Shipped.rules()).hasSize(14);
     assertThat(Shipped.rules()).extracting(rule -> rule.get("alert").asText()).isEqualTo(headings);
     for (JsonNode rule : Shipped.rules()) {
       String name = rule.get("alert").asText();
@@ -155,7 +155,7 @@ class ShippedMonitoringTest {
   @Test
   void theRunbookHasAnAnswerUnderEachHeading() throws IOException {
     String[] parts = Files.readString(DOCS.resolve("operating/alerts.md")).split("\n## ", -1);
-    assertThat(parts).hasSize(14);
+    assertThat(parts).hasSize(15);
     for (int i = 1; i < parts.length; i++) {
       assertThat(parts[i]).contains("**Means**:", "**Look at**:", "**Do**:");
     }

@@ -3,6 +3,8 @@ package io.flotilla.cluster.workload;
 import io.flotilla.cluster.check.History;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.TestCluster;
+import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.ReceivedEvent;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.TopicSettings;
@@ -87,7 +89,10 @@ public final class TieredLoad implements AutoCloseable {
         reader++;
         all.forEach(event -> workload.history().read(reader, ReplicaDump.seen(event)));
       } catch (StatusRuntimeException e) {
-        if (!isPassing(e)) {
+        // The bucket fails on purpose. Afterwards, record() must read everything.
+        boolean bucket =
+            StatusMapper.fromPeer(e).reason() == ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE;
+        if (!bucket && !isPassing(e)) {
           throw e;
         }
       }

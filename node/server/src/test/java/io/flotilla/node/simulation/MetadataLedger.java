@@ -95,6 +95,8 @@ final class MetadataLedger {
           ADD_JOIN_TOKEN,
           CLAIM_JOIN_TOKEN,
           ALTER_JOIN_TOKENS,
+          ALTER_BACKUP,
+          ALTER_RESTORE,
           ALTER_ACCESS ->
           agree(error, null);
       case COMMAND_NOT_SET -> throw new IllegalStateException("no command");

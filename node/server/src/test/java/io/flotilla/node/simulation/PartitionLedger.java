@@ -117,6 +117,8 @@ final class PartitionLedger {
       case COMMITTED_OFFSET ->
           committedOffsets.committed(
               Math.max(timeMs, lastMs), command.getCommittedOffset(), outcome, start, end, groups);
+      case BEGIN_BACKUP, ADD_SEGMENT, END_BACKUP, EVICT, IMPORT_BATCHES, IMPORT_OFFSETS ->
+          throw new IllegalStateException("the backup has its own simulation");
       case DROP, CONSUMER_GROUP, COMMAND_NOT_SET ->
           throw new IllegalStateException("no command of a log");
     }

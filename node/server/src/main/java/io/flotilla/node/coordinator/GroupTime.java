@@ -2,6 +2,7 @@ package io.flotilla.node.coordinator;
 
 import io.flotilla.node.model.Time;
 import io.flotilla.node.model.TrustedTime;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +16,7 @@ public final class GroupTime implements Time {
 
   private static final long NANOS_A_MILLI = 1_000_000;
 
-  private record Agreed(long ms, long nanos) {}
+  private record Agreed(long ms, long nanos, boolean alone) {}
 
   private final TrustedTime trusted;
   private final Time time;
@@ -35,6 +36,17 @@ public final class GroupTime implements Time {
     return last == null ? trusted.alone() : last.ms + (nanos() - last.nanos) / NANOS_A_MILLI;
   }
 
+  /**
+   * The time for due times, in milliseconds since 1970; empty until the nodes have agreed. A single
+   * node uses its wall clock, because its monotonic clock stands still while it is suspended.
+   */
+  public OptionalLong dueMs() {
+    Agreed last = agreed;
+    return last == null
+        ? OptionalLong.empty()
+        : OptionalLong.of(last.alone ? trusted.here() : unixMs());
+  }
+
   @Override
   public long nanos() {
     return time.nanos();
@@ -51,6 +63,6 @@ public final class GroupTime implements Time {
    * @param nodes all nodes of the cluster
    */
   void agree(Set<Integer> nodes) {
-    trusted.now(nodes).ifPresent(now -> agreed = new Agreed(now, nanos()));
+    trusted.now(nodes).ifPresent(now -> agreed = new Agreed(now, nanos(), nodes.size() == 1));
   }
 }

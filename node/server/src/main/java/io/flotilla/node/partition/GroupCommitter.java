@@ -3,6 +3,7 @@ package io.flotilla.node.partition;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.node.core.log.WorkChanges;
 import io.flotilla.node.metrics.TrafficMeters;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -82,6 +83,7 @@ public final class GroupCommitter {
       return (long) command.getSerializedSize()
           + COMMAND_OVERHEAD
           + command.getCompact().getBytesMax()
+          + (command.hasCommittedOffset() ? WorkChanges.cost(command.getCommittedOffset()) : 0)
           + (command.hasEvict() ? EVICT_BYTES : 0)
           + (command.hasConsumerGroup() ? CONSUMER_GROUP_BYTES : 0)
           + (command.hasDrop() || command.hasBeginBackup() ? DROP_BYTES : 0);

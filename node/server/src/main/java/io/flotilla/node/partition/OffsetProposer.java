@@ -6,6 +6,7 @@ import io.flotilla.node.core.log.EvictedPart;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.OffsetRows;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.GroupKinds;
 import io.flotilla.node.model.Owners;
 import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.AppendOutcome;
@@ -94,6 +95,7 @@ public final class OffsetProposer {
                   : Map.of("generation", "" + outcome.getCommittedOffset().getGeneration()),
               null,
               null);
+      case ERROR_REASON_GROUP_KIND -> throw GroupKinds.isWorkGroup(command.getGroup());
       case ERROR_REASON_GROUP_LIMIT ->
           throw new FlotillaException(
               outcome.getError(),

@@ -44,6 +44,11 @@ public enum Table {
   COMMITTED_OFFSETS,
   /** Place (8), then a key from core.group.GroupKeys: consumer groups and members. */
   GROUPS,
+  /**
+   * Place (8), kind (1), then a key of that kind: work groups (core.log.WorkRows) and scheduled
+   * events. It is RocksDB's default column family, so version 0.1 can still open the store.
+   */
+  QUEUES,
   /** The metadata group's own keys. */
   METADATA
 }

@@ -14,7 +14,12 @@ class SavedTablesTest {
   /** Segments, manifests or catalogs have their content. */
   private static final Set<Table> SAVED =
       EnumSet.of(
-          Table.EVENTS, Table.HISTORIES, Table.COMMITTED_OFFSETS, Table.GROUPS, Table.METADATA);
+          Table.EVENTS,
+          Table.HISTORIES,
+          Table.COMMITTED_OFFSETS,
+          Table.GROUPS,
+          Table.QUEUES,
+          Table.METADATA);
 
   /** An import writes them, or the next compaction. */
   private static final Set<Table> REBUILT =

@@ -122,6 +122,7 @@ class FeatureLevelTest {
                     "PartitionCommand.import_batches",
                     "PartitionCommand.import_offsets",
                     "OffsetState.no_offset",
+                    "OffsetState.work",
                     "OffsetState.kafka"),
                 Sets.union(
                     levels(OffsetCommand.getDescriptor(), new HashSet<>()).keySet(),

@@ -1,5 +1,6 @@
 package io.flotilla.node.core.log;
 
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Owners;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
@@ -54,9 +55,11 @@ final class CommittedOffsetTable {
 
   /**
    * @param timeMs the log's time, in milliseconds since 1970
+   * @param version for a work group's state; no other command of the partition has it
    * @param log the log's state, with its start and end
    */
-  AppendOutcome apply(OffsetCommand command, long timeMs, PartitionState log, WriteBatch batch) {
+  AppendOutcome apply(
+      OffsetCommand command, long timeMs, long version, PartitionState log, WriteBatch batch) {
     byte[] name = command.getGroup().getBytes(StandardCharsets.UTF_8);
     if (name.length < 1 || name.length > NAME_BYTES_MAX || command.getGeneration() < 0) {
       return refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, null);
@@ -64,19 +67,26 @@ final class CommittedOffsetTable {
     OffsetState stored = OffsetRows.read(batch, place, command.getGroup());
     OffsetState now =
         stored == null || stored.getGeneration() < command.getBornGeneration() ? null : stored;
-    if (now != null && isFenced(command, now)) {
+    boolean changesWork = command.hasWork() || command.hasResolve();
+    if (now != null && !changesWork && isFenced(command, now)) {
       return refused(ErrorReason.ERROR_REASON_MEMBER_FENCED, now);
     }
-    if (stored == null && !command.hasDelete() && !hasRoom(command.getOwner())) {
+    boolean ofConsumer =
+        command.hasCommit() || (command.hasClaim() && !command.getClaim().hasWork());
+    if (now != null && now.hasWork() && ofConsumer) {
+      return refused(ErrorReason.ERROR_REASON_GROUP_KIND, now);
+    }
+    if (stored == null && !command.hasDelete() && !changesWork && !hasRoom(command.getOwner())) {
       return refused(ErrorReason.ERROR_REASON_GROUP_LIMIT, null);
     }
     return switch (command.getActionCase()) {
       case CLAIM ->
           command.getClaim().getFenceOnly()
               ? fence(command, now, timeMs, batch)
-              : claim(command, now, timeMs, log, batch);
+              : claim(command, now, timeMs, version, log, batch);
       case COMMIT -> commit(command, now, timeMs, log, batch);
-      case RESET -> reset(command, now, timeMs, log, batch);
+      case RESET -> reset(command, now, timeMs, version, log, batch);
+      case WORK, RESOLVE -> work(command, now, timeMs, version, log, batch);
       case DELETE -> delete(command, stored, batch);
       case ACTION_NOT_SET ->
           throw new IllegalStateException("a committed offset's command is of a newer version");
@@ -107,7 +117,9 @@ final class CommittedOffsetTable {
     }
     try (View.Cursor old = batch.scan(Table.COMMITTED_OFFSETS, from, to)) {
       while (old.next()) {
-        count(OffsetRows.parse(place.partition(), old.value()), -1);
+        OffsetState row = OffsetRows.parse(place.partition(), old.value());
+        count(row, -1);
+        clearWork(OffsetRows.group(old.key()), row, batch);
         batch.delete(Table.COMMITTED_OFFSETS, old.key());
       }
     }
@@ -160,6 +172,7 @@ final class CommittedOffsetTable {
       OffsetCommand command,
       @Nullable OffsetState now,
       long timeMs,
+      long version,
       PartitionState log,
       WriteBatch batch) {
     OffsetState.Builder next;
@@ -174,13 +187,16 @@ final class CommittedOffsetTable {
               .setUncommitted(true);
     } else {
       next = inGeneration(now, command.getGeneration());
-      if (now.getOffset() < start) {
+      if (now.getOffset() < start && !command.getClaim().hasWork()) {
         outcome.setResetFromOffset(now.getOffset());
         // A rate measured across the jump would count trimmed events as processed.
         next.setOffset(start).clearMark().clearOlderMark();
       } else if (now.hasKafka() && now.getOffset() > log.getNextOffset()) {
         next.setOffset(log.getNextOffset()).clearMark().clearOlderMark();
       }
+    }
+    if (command.getClaim().hasWork()) {
+      WorkChanges.claim(next, command, version);
     }
     next.setGeneration(command.getGeneration());
     return outcome.setCommittedOffset(put(command, next.build(), batch)).build();
@@ -255,7 +271,7 @@ final class CommittedOffsetTable {
     next.setMark(
         OffsetMark.newBuilder()
             .setTimeUnixMs(timeMs)
-            .setOffset(next.getOffset())
+            .setOffset(WorkRows.settled(next))
             .setEndOffset(log.getNextOffset()));
   }
 
@@ -263,21 +279,65 @@ final class CommittedOffsetTable {
       OffsetCommand command,
       @Nullable OffsetState now,
       long timeMs,
+      long version,
       PartitionState log,
       WriteBatch batch) {
     long offset = command.getReset().getOffset();
     if (offset < log.getLogStartOffset() || offset > log.getNextOffset()) {
       return refused(ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE, now);
     }
-    OffsetState next =
+    OffsetState.Builder next =
         OffsetState.newBuilder()
             .setOffset(offset)
             .setGeneration(command.getGeneration())
             .setCommittedUnixMs(timeMs)
             .setResetUnixMs(timeMs)
-            .setResetFromOffset(now == null ? 0 : now.getOffset())
-            .build();
-    return AppendOutcome.newBuilder().setCommittedOffset(put(command, next, batch)).build();
+            .setResetFromOffset(now == null ? 0 : now.getOffset());
+    if (now != null && now.hasWork()) {
+      next.getWorkBuilder().setScannedOffset(offset).setVersion(version);
+      next.getWorkBuilder().setUnordered(now.getWork().getUnordered());
+    }
+    return AppendOutcome.newBuilder().setCommittedOffset(put(command, next.build(), batch)).build();
+  }
+
+  private AppendOutcome work(
+      OffsetCommand command,
+      @Nullable OffsetState now,
+      long timeMs,
+      long version,
+      PartitionState log,
+      WriteBatch batch) {
+    if (now == null
+        || !now.hasWork()
+        || (command.hasWork() && command.getWork().getVersion() != now.getWork().getVersion())) {
+      return command.hasWork()
+          ? refused(ErrorReason.ERROR_REASON_LEASE_EXPIRED, now)
+          : AppendOutcome.getDefaultInstance();
+    }
+    AppendOutcome.Builder outcome = AppendOutcome.newBuilder();
+    var changes = new WorkChanges(new WorkRows(batch, place, command.getGroup()), now, log, batch);
+    try {
+      if (command.hasWork()) {
+        changes.apply(command.getWork());
+      } else if (outcome
+              .setResolved(changes.resolve(command.getResolve()))
+              .getResolved()
+              .getChangedEvents()
+          == 0) {
+        return outcome.build();
+      }
+    } catch (FlotillaException invalid) {
+      return refused(invalid.reason(), now);
+    }
+    OffsetState.Builder next = changes.row(version);
+    if (WorkRows.settled(next) > WorkRows.settled(now)) {
+      next.setCommittedUnixMs(Math.max(timeMs, now.getCommittedUnixMs())).clearUncommitted();
+      mark(next, log);
+    }
+    OffsetState written = next.build();
+    batch.put(
+        Table.COMMITTED_OFFSETS, OffsetRows.key(place, command.getGroup()), written.toByteArray());
+    return outcome.setCommittedOffset(written).build();
   }
 
   /** Deletes a committed offset, even one of an earlier group with the same name. */
@@ -289,6 +349,7 @@ final class CommittedOffsetTable {
       return refused(ErrorReason.ERROR_REASON_UNSPECIFIED, stored);
     }
     count(stored, -1);
+    clearWork(command.getGroup(), stored, batch);
     batch.delete(Table.COMMITTED_OFFSETS, OffsetRows.key(place, command.getGroup()));
     return AppendOutcome.getDefaultInstance();
   }
@@ -301,9 +362,18 @@ final class CommittedOffsetTable {
       count(next, 1);
       if (before != null) {
         count(before, -1);
+        if (command.hasReset() || before.getGeneration() < command.getBornGeneration()) {
+          clearWork(group, before, batch);
+        }
       }
       batch.put(Table.COMMITTED_OFFSETS, OffsetRows.key(place, group), next.toByteArray());
     }
     return next;
+  }
+
+  private void clearWork(String group, OffsetState row, WriteBatch batch) {
+    if (row.getWork().getOpenEvents() > 0) {
+      new WorkRows(batch, place, group).clear(batch);
+    }
   }
 }

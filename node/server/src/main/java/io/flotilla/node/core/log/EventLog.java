@@ -131,13 +131,14 @@ final class EventLog {
   }
 
   /** Applies a command for a consumer group's committed offset. */
-  AppendOutcome offsetCommand(long commandTimeMs, OffsetCommand command, WriteBatch batch) {
+  AppendOutcome offsetCommand(
+      long commandTimeMs, long version, OffsetCommand command, WriteBatch batch) {
     CommitOffset commit = command.getCommit();
     if (!histories().contain(commit.getOffset(), commit.getHistory())) {
       return AppendOutcome.newBuilder().setError(ErrorReason.ERROR_REASON_HISTORY_LOST).build();
     }
     long timeMs = Math.max(commandTimeMs, state.getLastAppendTimeUnixMs());
-    AppendOutcome outcome = committedOffsets.apply(command, timeMs, state, batch);
+    AppendOutcome outcome = committedOffsets.apply(command, timeMs, version, state, batch);
     if (outcome.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED) {
       ensureStateRow(batch);
       if (!command.hasDelete()) {

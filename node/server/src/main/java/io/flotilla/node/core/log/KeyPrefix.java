@@ -33,7 +33,8 @@ public record KeyPrefix(long number) {
           Table.SUPERSEDED,
           Table.TOMBSTONES,
           Table.COMMITTED_OFFSETS,
-          Table.GROUPS);
+          Table.GROUPS,
+          Table.QUEUES);
 
   private static final int GENERATION_BITS = 11;
   private static final long GENERATIONS = 1L << GENERATION_BITS;

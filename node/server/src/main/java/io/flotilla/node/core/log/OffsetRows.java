@@ -21,7 +21,7 @@ public final class OffsetRows {
     return place.key(group.getBytes(StandardCharsets.UTF_8));
   }
 
-  private static String group(byte[] key) {
+  static String group(byte[] key) {
     return new String(key, Long.BYTES, key.length - Long.BYTES, StandardCharsets.UTF_8);
   }
 

@@ -41,6 +41,9 @@ public final class PartitionRaftGroupMachine implements StateMachine {
   /** If a dropped partition has at least this many bytes, its space is reclaimed immediately. */
   private static final long RECLAIM_BYTES_MIN = 1 << 20;
 
+  /** A command's version is its entry's index, and its position there in this many bits. */
+  private static final int POSITION_BITS = 20;
+
   private final long group;
   private final Store store;
   private final LogListener listener;
@@ -85,7 +88,8 @@ public final class PartitionRaftGroupMachine implements StateMachine {
     compactionBytes = 0;
     RaftGroupOutcome.Builder outcome = RaftGroupOutcome.newBuilder();
     for (PartitionCommand partitionCommand : entry.getCommandsList()) {
-      outcome.addOutcomes(apply(at, entry, partitionCommand, batch));
+      long version = (at.index() << POSITION_BITS) + outcome.getOutcomesCount();
+      outcome.addOutcomes(apply(at, version, entry, partitionCommand, batch));
     }
     coordinators.forEach((id, machine) -> coordinate(id, machine, at, entry, outcome, batch));
     return outcome.build().toByteString();
@@ -118,7 +122,11 @@ public final class PartitionRaftGroupMachine implements StateMachine {
   }
 
   private AppendOutcome apply(
-      Applied at, RaftGroupCommand entry, PartitionCommand command, WriteBatch batch) {
+      Applied at,
+      long version,
+      RaftGroupCommand entry,
+      PartitionCommand command,
+      WriteBatch batch) {
     long timeMs = entry.getTimeUnixMs();
     PartitionId partition = PartitionId.of(command.getPartitionId());
     if (command.hasDrop()) {
@@ -132,7 +140,8 @@ public final class PartitionRaftGroupMachine implements StateMachine {
           case APPEND -> log.append(timeMs, entry.getHistory(), command.getAppend(), batch);
           case TRIM -> log.trim(command.getTrim(), batch);
           case COMPACT -> compact(partition, log, command.getCompact(), batch);
-          case COMMITTED_OFFSET -> log.offsetCommand(timeMs, command.getCommittedOffset(), batch);
+          case COMMITTED_OFFSET ->
+              log.offsetCommand(timeMs, version, command.getCommittedOffset(), batch);
           case BEGIN_BACKUP, ADD_SEGMENT, END_BACKUP, EVICT -> log.backup(command, batch);
           case IMPORT_BATCHES -> log.importBatches(command.getImportBatches(), batch);
           case IMPORT_OFFSETS -> log.importOffsets(timeMs, command.getImportOffsets(), batch);

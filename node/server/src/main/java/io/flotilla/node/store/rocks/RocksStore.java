@@ -151,7 +151,6 @@ public final class RocksStore implements Store {
     RocksOptions options =
         new RocksOptions(settings, !readOnly && DirectWrites.possibleIn(directory));
     List<ColumnFamilyDescriptor> families = new ArrayList<>();
-    families.add(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY));
     for (Table table : Table.values()) {
       families.add(new ColumnFamilyDescriptor(familyName(table), options.table(table)));
     }
@@ -161,9 +160,8 @@ public final class RocksStore implements Store {
           readOnly
               ? RocksDB.openReadOnly(options.database, directory.toString(), families, opened)
               : RocksDB.open(options.database, directory.toString(), families, opened);
-      // The handles are in the order of the column families. The first is RocksDB's default.
+      // The handles are in the order of the column families.
       Iterator<ColumnFamilyHandle> next = opened.iterator();
-      next.next().close();
       Map<Table, ColumnFamilyHandle> handles = new EnumMap<>(Table.class);
       for (Table table : Table.values()) {
         handles.put(table, next.next());
@@ -176,7 +174,9 @@ public final class RocksStore implements Store {
   }
 
   private static byte[] familyName(Table table) {
-    return table.name().toLowerCase(Locale.ROOT).getBytes(StandardCharsets.UTF_8);
+    return table == Table.QUEUES
+        ? RocksDB.DEFAULT_COLUMN_FAMILY
+        : table.name().toLowerCase(Locale.ROOT).getBytes(StandardCharsets.UTF_8);
   }
 
   private static String openFailure(Path directory, RocksDBException e) {

@@ -1,0 +1,304 @@
+package io.flotilla.node.core.log;
+
+import com.google.common.collect.Maps;
+import com.google.protobuf.ByteString;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.store.WriteBatch;
+import io.flotilla.proto.state.v1.Attempts;
+import io.flotilla.proto.state.v1.EventAttempts;
+import io.flotilla.proto.state.v1.Lease;
+import io.flotilla.proto.state.v1.OffsetCommand;
+import io.flotilla.proto.state.v1.OffsetRange;
+import io.flotilla.proto.state.v1.OffsetState;
+import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.ResolveFailing;
+import io.flotilla.proto.state.v1.ResolvedFailing;
+import io.flotilla.proto.state.v1.WorkBlock;
+import io.flotilla.proto.state.v1.WorkCommand;
+import io.flotilla.proto.state.v1.WorkState;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies one command to a work group's rows. It checks and counts, and never reads an event. All
+ * checks come before the first write. Confined to the apply thread; used once.
+ */
+public final class WorkChanges {
+  /** The most events that one command may find. */
+  public static final int FOUND_MAX = 1 << 16;
+
+  /** The most leases of a group in a partition. */
+  public static final int LEASES_MAX = 10_000;
+
+  /** The most failing events that one command of an operator handles. */
+  public static final int RESOLVED_MAX = 1_000;
+
+  /** The blocks that one command checks for events that retention has removed. */
+  private static final int EXPIRED_BLOCKS_MAX = 16;
+
+  private static final int ATTEMPTS_BYTES_MAX = 4 << 10;
+
+  private static final class Block {
+    final BitSet open;
+    final SortedMap<Long, Lease> leases = new TreeMap<>();
+
+    Block(WorkBlock row) {
+      open = WorkRows.open(row);
+      row.getLeasesList().forEach(lease -> leases.put(lease.getOffset(), lease));
+    }
+
+    WorkBlock row() {
+      return WorkBlock.newBuilder()
+          .setOpen(ByteString.copyFrom(open.toByteArray()))
+          .addAllLeases(leases.values())
+          .build();
+    }
+  }
+
+  private final WorkRows rows;
+  private final OffsetState before;
+  private final WorkState.Builder work;
+  private final PartitionState log;
+  private final WriteBatch batch;
+  private final SortedMap<Long, Block> blocks = new TreeMap<>();
+  private final SortedMap<Long, Optional<Attempts>> attempts = new TreeMap<>();
+
+  WorkChanges(WorkRows rows, OffsetState before, PartitionState log, WriteBatch batch) {
+    this.rows = rows;
+    this.before = before;
+    this.work = before.getWork().toBuilder();
+    this.log = log;
+    this.batch = batch;
+  }
+
+  /** Applying the command takes about as long as applying a batch of this many bytes. */
+  public static long cost(OffsetCommand command) {
+    WorkCommand work = command.getWork();
+    long rows = work.getFoundCount() + work.getFailedCount() + work.getRemovedCount();
+    long found = work.getFoundList().stream().mapToLong(OffsetRange::getCount).sum();
+    return command.hasResolve() ? RESOLVED_MAX * 128L : rows * 32 + found;
+  }
+
+  /** Makes a row that of a work group. A new generation gets a new dispatcher. */
+  static void claim(OffsetState.Builder row, OffsetCommand command, long version) {
+    if (!row.hasWork()) {
+      row.clearKafka().clearOrder().getWorkBuilder().setScannedOffset(row.getOffset());
+    } else if (row.getGeneration() == command.getGeneration()
+        && row.getWork().getUnordered() == command.getClaim().getWork().getUnordered()) {
+      return;
+    }
+    row.getWorkBuilder()
+        .setVersion(version)
+        .setUnordered(command.getClaim().getWork().getUnordered());
+  }
+
+  /** Whether a command would settle events that retention has removed. */
+  public static boolean hasExpired(OffsetState row, long logStartOffset) {
+    return Math.max(row.getOffset(), row.getWork().getExpiredBelowOffset()) < logStartOffset;
+  }
+
+  /**
+   * @throws FlotillaException INVALID_ARGUMENT if the command does not fit the rows
+   */
+  void apply(WorkCommand command) {
+    add(command.getFoundList(), command.getScannedOffset());
+    command.getAckedList().forEach(this::settle);
+    command.getDeadLetteredList().forEach(this::settle);
+    work.setDeadLetteredEvents(work.getDeadLetteredEvents() + command.getDeadLetteredCount());
+    command.getRemovedList().forEach(this::removed);
+    List<Long> ended = new ArrayList<>(command.getReleasedList());
+    for (EventAttempts one : command.getFailedList()) {
+      require(isOpen(one.getOffset()) && one.getSerializedSize() <= ATTEMPTS_BYTES_MAX);
+      put(one.getOffset(), one.getAttempts());
+      ended.add(one.getOffset());
+    }
+    ended.forEach(this::endLease);
+    command.getLeasesList().forEach(this::lease);
+    work.setProgress(command.getProgress());
+    ended.forEach(this::expire); // Their leases had kept them open.
+    write();
+    if (hasExpired(before, log.getLogStartOffset())) {
+      expire();
+    }
+  }
+
+  private void add(List<OffsetRange> found, long scanned) {
+    long next = work.getScannedOffset();
+    require(scanned >= next && scanned <= log.getNextOffset());
+    long trimmed = Math.max(0, Math.min(scanned, log.getLogStartOffset()) - next);
+    long count = 0;
+    for (OffsetRange range : found) {
+      long first = range.getFirstOffset();
+      count += range.getCount();
+      require(first >= next && range.getCount() > 0 && count <= FOUND_MAX);
+      require(range.getCount() <= scanned - first);
+      for (next = first; next < first + range.getCount(); next++) {
+        block(next).open.set(bit(next));
+        trimmed -= next < log.getLogStartOffset() ? 1 : 0;
+      }
+    }
+    work.setScannedOffset(scanned).setOpenEvents(work.getOpenEvents() + count);
+    work.setExpiredEvents(work.getExpiredEvents() + trimmed);
+  }
+
+  private void lease(Lease lease) {
+    long offset = lease.getOffset();
+    require(isOpen(offset) && work.getLeasedEvents() < LEASES_MAX);
+    require(block(offset).leases.putIfAbsent(offset, lease) == null);
+    work.setLeasedEvents(work.getLeasedEvents() + 1);
+  }
+
+  private void endLease(long offset) {
+    if (offset >= 0 && block(offset).leases.remove(offset) != null) {
+      work.setLeasedEvents(work.getLeasedEvents() - 1);
+    }
+  }
+
+  private void settle(long offset) {
+    require(isOpen(offset));
+    endLease(offset);
+    block(offset).open.clear(bit(offset));
+    work.setOpenEvents(work.getOpenEvents() - 1);
+    put(offset, null);
+  }
+
+  private void removed(long offset) {
+    if (isOpen(offset)) {
+      settle(offset);
+      if (offset < log.getLogStartOffset()) {
+        work.setExpiredEvents(work.getExpiredEvents() + 1);
+      } else {
+        work.setSupersededEvents(work.getSupersededEvents() + 1);
+      }
+    }
+  }
+
+  private void expire(long offset) {
+    if (offset < log.getLogStartOffset() && !isLeased(offset)) {
+      removed(offset);
+    }
+  }
+
+  /** Settles some of the open events below the log start. A lease keeps its event open. */
+  private void expire() {
+    long start = log.getLogStartOffset();
+    long from = Math.max(before.getOffset(), work.getExpiredBelowOffset());
+    var next = rows.blocks(from / WorkRows.BLOCK_OFFSETS, EXPIRED_BLOCKS_MAX);
+    next.forEach(
+        (number, block) ->
+            WorkRows.open(block).stream()
+                .forEach(bit -> expire(number * WorkRows.BLOCK_OFFSETS + bit)));
+    long reached =
+        next.size() < EXPIRED_BLOCKS_MAX
+            ? start
+            : Math.min(start, (next.lastKey() + 1) * WorkRows.BLOCK_OFFSETS);
+    if (reached == start && work.getScannedOffset() < start) {
+      work.setExpiredEvents(work.getExpiredEvents() + start - work.getScannedOffset());
+      work.setScannedOffset(start);
+    }
+    work.setExpiredBelowOffset(Math.min(reached, work.getScannedOffset()));
+    write();
+  }
+
+  /** Retries or skips failing events. */
+  ResolvedFailing resolve(ResolveFailing command) {
+    require(command.getOffsetsCount() <= RESOLVED_MAX && command.getParkedFromOffset() >= 0);
+    ResolvedFailing.Builder outcome = ResolvedFailing.newBuilder();
+    SortedSet<Long> offsets = new TreeSet<>(command.getOffsetsList());
+    if (command.hasParkedFromOffset()) {
+      var failing = rows.failing(command.getParkedFromOffset(), RESOLVED_MAX);
+      offsets.addAll(Maps.filterValues(failing, Attempts::getParked).keySet());
+      if (failing.size() == RESOLVED_MAX) {
+        outcome.setNextOffset(failing.lastKey() + 1);
+      }
+    }
+    for (long offset : offsets) {
+      Attempts failed = isOpen(offset) && !isLeased(offset) ? attempts(offset) : null;
+      if (failed != null) {
+        resolve(offset, failed, command.getSkip());
+        outcome.setChangedEvents(outcome.getChangedEvents() + 1);
+      }
+    }
+    write();
+    return outcome.build();
+  }
+
+  private void resolve(long offset, Attempts failed, boolean skip) {
+    if (skip) {
+      settle(offset);
+      work.setSkippedEvents(work.getSkippedEvents() + 1);
+    } else {
+      Attempts.Builder due = Attempts.newBuilder().setDeliveries(failed.getDeliveries());
+      put(offset, due.setLosses(failed.getLosses()).setReason(failed.getReason()).build());
+    }
+    long waiting = Math.min(offset, work.getProgress().getWaitingOffset());
+    work.getProgressBuilder().setWaitingOffset(waiting);
+  }
+
+  /** The group's row afterwards. */
+  OffsetState.Builder row(long version) {
+    WorkState after = work.setVersion(version).build();
+    return before.toBuilder().setWork(after).setOffset(rows.nextOpen(before.getOffset(), after));
+  }
+
+  private @Nullable Attempts attempts(long offset) {
+    Optional<Attempts> changed = attempts.get(offset);
+    if (changed != null) {
+      return changed.orElse(null);
+    }
+    return work.getFailingEvents() == 0 ? null : rows.attempts(offset);
+  }
+
+  private void put(long offset, @Nullable Attempts next) {
+    Attempts old = attempts(offset);
+    if (old != null || next != null) {
+      count(old, -1);
+      count(next, 1);
+      attempts.put(offset, Optional.ofNullable(next));
+    }
+  }
+
+  private void count(@Nullable Attempts row, int change) {
+    if (row != null) {
+      work.setFailingEvents(work.getFailingEvents() + change);
+      work.setParkedEvents(work.getParkedEvents() + (row.getParked() ? change : 0));
+    }
+  }
+
+  private boolean isOpen(long offset) {
+    return offset >= 0 && block(offset).open.get(bit(offset));
+  }
+
+  private boolean isLeased(long offset) {
+    return offset >= 0 && block(offset).leases.containsKey(offset);
+  }
+
+  private Block block(long offset) {
+    return blocks.computeIfAbsent(
+        offset / WorkRows.BLOCK_OFFSETS, number -> new Block(rows.block(number)));
+  }
+
+  private static int bit(long offset) {
+    return (int) (offset % WorkRows.BLOCK_OFFSETS);
+  }
+
+  private void write() {
+    blocks.forEach((number, block) -> rows.put(number, block.row(), batch));
+    attempts.forEach((offset, row) -> rows.put(offset, row, batch));
+    blocks.clear();
+    attempts.clear();
+  }
+
+  private static void require(boolean holds) {
+    if (!holds) {
+      throw FlotillaException.invalid("the command does not fit the work group's state");
+    }
+  }
+}

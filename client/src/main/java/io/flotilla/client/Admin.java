@@ -257,6 +257,9 @@ public interface Admin {
    */
   void commitOffsets(String group, Map<TopicPartition, Long> offsets);
 
+  /** Returns the API that lists, retries and skips the failing events of work groups. */
+  WorkGroups workGroups();
+
   /** Returns a group's committed offset in each partition of a topic. */
   List<CommittedOffset> committedOffsets(String group, String topic);
 }

@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer group.
+ * A consumer group or a work group.
  *
  * @param name its name
  * @param state its state
@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  *     otherwise empty
  * @param kafkaAssignor under Kafka's classic protocol, the assignor that the members chose; it
  *     replaces {@code assignor}
+ * @param kind whether its members share partitions or events
  */
 public record GroupDescription(
     String name,
@@ -35,7 +36,18 @@ public record GroupDescription(
     List<GroupPartitionDescription> partitions,
     List<GroupChange> changes,
     String kafkaProtocol,
-    String kafkaAssignor) {
+    String kafkaAssignor,
+    Kind kind) {
+
+  /** What the members of a group share. */
+  public enum Kind {
+    /** Partitions. */
+    CONSUMER,
+    /** Events, in order for each key. Its members own no partitions. */
+    WORK,
+    /** Events, in any order. Its members own no partitions. */
+    UNORDERED_WORK
+  }
 
   /** The state of a group. */
   public enum State {
@@ -55,7 +67,12 @@ public record GroupDescription(
     changes = List.copyOf(changes);
   }
 
-  /** A group without Kafka clients. */
+  /** Whether it is a work group, with or without order. */
+  public boolean isWork() {
+    return kind != Kind.CONSUMER;
+  }
+
+  /** A consumer group without Kafka clients. */
   public GroupDescription(
       String name,
       State state,
@@ -79,6 +96,7 @@ public record GroupDescription(
         partitions,
         changes,
         "",
-        "");
+        "",
+        Kind.CONSUMER);
   }
 }

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param problem why progress is missing; null when it is there
  * @param unread true if the group has members but none reads the topic. The topic's events then do
  *     not count as lag
+ * @param work the counts of a work group; null for a consumer group, or if they are not known. A
+ *     work group's committed offset is its first open event, and its lag in events counts the open
+ *     ones. Its lag in time leaves out the keys that are parked
  */
 public record GroupPartitionDescription(
     TopicPartition partition,
@@ -24,7 +27,20 @@ public record GroupPartitionDescription(
     @Nullable Instant committed,
     @Nullable Progress progress,
     @Nullable String problem,
-    boolean unread) {
+    boolean unread,
+    @Nullable WorkCounts work) {
+
+  /** A partition of a consumer group. */
+  public GroupPartitionDescription(
+      TopicPartition partition,
+      String memberId,
+      @Nullable Long committedOffset,
+      @Nullable Instant committed,
+      @Nullable Progress progress,
+      @Nullable String problem,
+      boolean unread) {
+    this(partition, memberId, committedOffset, committed, progress, problem, unread, null);
+  }
 
   /**
    * The lag: the distance between the committed offset and the end of the log.

@@ -51,7 +51,8 @@ public record GroupSample(GroupDescription group, long atMs, long nanos, History
                 .filter(one -> mask.text(one.description()).equals(one.description()))
                 .toList(),
             group.kafkaProtocol(),
-            group.kafkaAssignor());
+            group.kafkaAssignor(),
+            group.kind());
     boolean whole = partitions.size() == group.partitions().size();
     return new GroupSample(rest, atMs, nanos, whole ? history : new History());
   }

@@ -22,6 +22,7 @@ import io.flotilla.client.TopicChange;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.client.TopicResult;
+import io.flotilla.client.WorkGroups;
 import io.flotilla.client.internal.common.Arguments;
 import io.flotilla.client.internal.connection.ClusterConnection;
 import io.flotilla.client.internal.connection.Topology;
@@ -46,11 +47,8 @@ import io.flotilla.proto.v1.MoveLeaderRequest;
 import io.flotilla.proto.v1.MoveLeaderResponse;
 import io.flotilla.proto.v1.Topic;
 import io.flotilla.proto.v1.TrimPartitionRequest;
-import io.flotilla.proto.v1.VerifyPartitionRequest;
-import io.flotilla.proto.v1.VerifyPartitionResponse;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -293,25 +291,7 @@ public final class AdminCalls implements Admin {
     Arguments.notNull("topic", topic);
     Arguments.notNull("within", within);
     Arguments.notNull("progress", progress);
-    VerifyPartitionRequest request =
-        VerifyPartitionRequest.newBuilder().setTopic(topic).setPartition(partition).build();
-    VerifyPartitionResponse result =
-        unary.call(
-            AdminServiceGrpc::newBlockingStub,
-            stub -> last(stub.verifyPartition(request), progress),
-            UnaryCalls.Repeat.IDEMPOTENT,
-            within);
-    return Wire.verification(topic, partition, result);
-  }
-
-  private static VerifyPartitionResponse last(
-      Iterator<VerifyPartitionResponse> responses, PartitionVerification.Progress progress) {
-    VerifyPartitionResponse last = VerifyPartitionResponse.getDefaultInstance();
-    while (responses.hasNext()) {
-      last = responses.next();
-      progress.reached(last.getFromOffset(), last.getReachedOffset(), last.getEndOffset());
-    }
-    return last;
+    return cluster.verify(topic, partition, within, progress);
   }
 
   @Override
@@ -387,6 +367,11 @@ public final class AdminCalls implements Admin {
     Arguments.notNull("group", group);
     Arguments.notNull("topic", topic);
     return groups.committed(group, topic);
+  }
+
+  @Override
+  public WorkGroups workGroups() {
+    return new WorkGroupCalls(unary, timeout);
   }
 
   private <T> T admin(Function<AdminServiceBlockingStub, T> request, UnaryCalls.Repeat repeat) {

@@ -5,9 +5,11 @@ import io.flotilla.client.ClusterOperation;
 import io.flotilla.client.ClusterRecovery;
 import io.flotilla.client.FeatureLevels;
 import io.flotilla.client.NodeDrain;
+import io.flotilla.client.PartitionVerification;
 import io.flotilla.client.ReplicaMove;
 import io.flotilla.client.internal.connection.UnaryCalls;
 import io.flotilla.client.internal.connection.UnaryCalls.Repeat;
+import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.BalanceReplicasRequest;
 import io.flotilla.proto.v1.CancelOperationRequest;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
@@ -20,7 +22,10 @@ import io.flotilla.proto.v1.RecoverClusterRequest;
 import io.flotilla.proto.v1.RemoveNodeRequest;
 import io.flotilla.proto.v1.UpgradeClusterRequest;
 import io.flotilla.proto.v1.UpgradeClusterResponse;
+import io.flotilla.proto.v1.VerifyPartitionRequest;
+import io.flotilla.proto.v1.VerifyPartitionResponse;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.List;
 import java.util.function.Function;
 
@@ -40,6 +45,29 @@ record ClusterAdminCalls(UnaryCalls unary, Duration timeout) {
             .setValidateOnly(dryRun)
             .build();
     return Wire.recovery(cluster(stub -> stub.recoverCluster(request)));
+  }
+
+  PartitionVerification verify(
+      String topic, int partition, Duration within, PartitionVerification.Progress progress) {
+    VerifyPartitionRequest request =
+        VerifyPartitionRequest.newBuilder().setTopic(topic).setPartition(partition).build();
+    VerifyPartitionResponse result =
+        unary.call(
+            AdminServiceGrpc::newBlockingStub,
+            stub -> last(stub.verifyPartition(request), progress),
+            UnaryCalls.Repeat.IDEMPOTENT,
+            within);
+    return Wire.verification(topic, partition, result);
+  }
+
+  private static VerifyPartitionResponse last(
+      Iterator<VerifyPartitionResponse> responses, PartitionVerification.Progress progress) {
+    VerifyPartitionResponse last = VerifyPartitionResponse.getDefaultInstance();
+    while (responses.hasNext()) {
+      last = responses.next();
+      progress.reached(last.getFromOffset(), last.getReachedOffset(), last.getEndOffset());
+    }
+    return last;
   }
 
   void remove(int nodeId) {

@@ -4,6 +4,7 @@ import io.flotilla.client.Assignor;
 import io.flotilla.client.CommittedOffset;
 import io.flotilla.client.GroupChange;
 import io.flotilla.client.GroupDescription;
+import io.flotilla.client.GroupDescription.Kind;
 import io.flotilla.client.GroupDescription.State;
 import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupPartitionDescription;
@@ -158,7 +159,13 @@ record GroupAdminCalls(ClusterConnection cluster, Duration timeout) {
         group.getPartitionsList().stream().map(GroupAdminCalls::partition).toList(),
         group.getChangesList().stream().map(GroupAdminCalls::change).toList(),
         group.getKafkaProtocol(),
-        group.getKafkaAssignor());
+        group.getKafkaAssignor(),
+        kind(group));
+  }
+
+  private static Kind kind(ConsumerGroup group) {
+    Kind work = group.getUnordered() ? Kind.UNORDERED_WORK : Kind.WORK;
+    return group.getWork() ? work : Kind.CONSUMER;
   }
 
   private static State state(GroupState state) {
@@ -200,7 +207,8 @@ record GroupAdminCalls(ClusterConnection cluster, Duration timeout) {
         partition.hasCommittedOffset() ? Wire.time(partition.getCommittedUnixMs()) : null,
         partition.hasFailure() ? null : progress(partition),
         partition.hasFailure() ? partition.getFailure().getMessage() : null,
-        partition.getUnread());
+        partition.getUnread(),
+        partition.hasWork() ? WorkGroupCalls.counts(partition.getWork()) : null);
   }
 
   private static Progress progress(GroupPartition partition) {

@@ -21,9 +21,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection to a cluster. It creates {@link Producer}, {@link Subscriber}, {@link GroupConsumer}
- * and {@link Admin}, which share its connections. Connects lazily: the first call shows whether the
- * cluster is reachable. Thread-safe; one client per process is enough.
+ * A connection to a cluster. It creates {@link Producer}, {@link Subscriber}, {@link
+ * GroupConsumer}, {@link Worker} and {@link Admin}, which share its connections. Connects lazily:
+ * the first call shows whether the cluster is reachable. Thread-safe; one client per process is
+ * enough.
  */
 public final class FlotillaClient implements AutoCloseable {
 
@@ -114,6 +115,12 @@ public final class FlotillaClient implements AutoCloseable {
     return parts.join(options);
   }
 
+  /** Creates a member of a work group. It joins when {@link Worker#run} is called. */
+  public Worker worker(WorkOptions options) {
+    Arguments.notNull("options", options);
+    return parts.worker(options);
+  }
+
   /** Returns the API that manages topics and the cluster. */
   public Admin admin() {
     return parts.admin();
@@ -130,8 +137,8 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Closes group consumers, then producers and subscribers, then the connections. Fails like {@link
-   * Producer#close} if events were not acknowledged in time.
+   * Closes group consumers and workers, then producers and subscribers, then the connections. Fails
+   * like {@link Producer#close} if events were not acknowledged in time.
    */
   @Override
   public void close() {

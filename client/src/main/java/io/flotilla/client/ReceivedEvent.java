@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  * @param key null: it has none
  * @param value null: a tombstone
  * @param headers in the order in which the producer added them
- * @param origin which producer sent it; null: a producer without identity
+ * @param origin which producer sent it; null: a producer without identity, or the event comes from
+ *     a work group
+ * @param deliveryAttempt in a work group: 1 for the first delivery, and one more for each that a
+ *     worker may have begun. Otherwise 0. {@code equals} ignores it
  */
 @SuppressWarnings("ArrayRecordComponent") // equality by content is written out below
 public record ReceivedEvent(
@@ -30,7 +33,8 @@ public record ReceivedEvent(
     byte @Nullable [] key,
     byte @Nullable [] value,
     List<Header> headers,
-    @Nullable Origin origin) {
+    @Nullable Origin origin,
+    int deliveryAttempt) {
 
   /**
    * The producer that sent an event, as the cluster knows it.
@@ -51,6 +55,20 @@ public record ReceivedEvent(
       byte @Nullable [] value,
       List<Header> headers) {
     this(topic, partition, offset, timestamp, appendTime, key, value, headers, null);
+  }
+
+  /** An event that does not come from a work group. */
+  public ReceivedEvent(
+      String topic,
+      int partition,
+      long offset,
+      Instant timestamp,
+      Instant appendTime,
+      byte @Nullable [] key,
+      byte @Nullable [] value,
+      List<Header> headers,
+      @Nullable Origin origin) {
+    this(topic, partition, offset, timestamp, appendTime, key, value, headers, origin, 0);
   }
 
   public ReceivedEvent {

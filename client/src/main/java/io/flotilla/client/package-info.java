@@ -10,8 +10,9 @@
  * <ul>
  *   <li>components to a record. Its earlier constructors stay, but record patterns stop compiling.
  *       Create options with their builders.
- *   <li>methods to an interface. Implement only {@code Handler}, {@code GroupListener} and {@code
- *       PartitionVerification.Progress}, which get no new abstract methods.
+ *   <li>methods to an interface. Implement only {@code Handler}, {@code GroupListener}, {@code
+ *       WorkListener} and {@code PartitionVerification.Progress}, which get no new abstract
+ *       methods.
  *   <li>constants to an enum, and cases to {@code StartPosition}. Give each switch a default.
  * </ul>
  *

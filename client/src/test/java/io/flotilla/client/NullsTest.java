@@ -48,6 +48,8 @@ class NullsTest {
           TopicRestore.of("t"),
           ClusterRestore.of(BackupSource.OWN),
           ProducerOptions.defaults(),
+          WorkOptions.of("g", "t"),
+          new WorkListener() {},
           SubscribeOptions.builder().topic("t").from(StartPosition.earliest()).build(),
           GroupOptions.builder().group("g").topics("t").from(StartPosition.earliest()).build(),
           (PartitionVerification.Progress) (from, reached, end) -> {},
@@ -99,6 +101,9 @@ class NullsTest {
           methods(Subscriber.class, EventReader.class),
           silent);
       look(client.join(valid(GroupOptions.class)), methods(GroupConsumer.class), silent);
+      look(client.worker(valid(WorkOptions.class)), methods(Worker.class), silent);
+      look(null, methods(WorkOptions.class, NackException.class), silent);
+      look(valid(WorkOptions.class), methods(WorkOptions.class), silent);
     }
     assertThat(silent).isEmpty();
   }

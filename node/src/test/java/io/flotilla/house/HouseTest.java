@@ -26,7 +26,7 @@ import com.tngtech.archunit.junit.ArchTests;
  * 0  store, model, config, disk, metrics, security, trace, budget, net, bucket
  * 0  io.flotilla.task; of the client: batch, certs, retry
  *
- * The Java client: internal → group → read | publish → admin → connection → common
+ * The Java client: internal → work → group → read | publish → admin → connection → common
  * </pre>
  *
  * The command line (io.flotilla.cli) and the console (io.flotilla.console) stand apart: clients

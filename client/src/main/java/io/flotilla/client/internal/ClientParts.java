@@ -9,6 +9,8 @@ import io.flotilla.client.ProducerOptions;
 import io.flotilla.client.SkippedEvents;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
+import io.flotilla.client.WorkOptions;
+import io.flotilla.client.Worker;
 import io.flotilla.client.internal.admin.AccessCalls;
 import io.flotilla.client.internal.admin.AdminCalls;
 import io.flotilla.client.internal.connection.ClusterConnection;
@@ -17,6 +19,7 @@ import io.flotilla.client.internal.publish.BatchingProducer;
 import io.flotilla.client.internal.publish.Callbacks;
 import io.flotilla.client.internal.publish.ExitHook;
 import io.flotilla.client.internal.read.FetchSubscriber;
+import io.flotilla.client.internal.work.LeasingWorker;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,8 +29,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The producers, subscribers and group consumers of one client, and the connection that they share.
- * Creates them, and closes them before the connection. Thread-safe.
+ * The producers, subscribers, group consumers and workers of one client, and the connection that
+ * they share. Creates them, and closes them before the connection. Thread-safe.
  */
 public final class ClientParts implements AutoCloseable {
 
@@ -68,9 +71,16 @@ public final class ClientParts implements AutoCloseable {
     return consumer;
   }
 
+  public Worker worker(WorkOptions options) {
+    Worker worker = new LeasingWorker(options, cluster, parts);
+    parts.add(worker);
+    return worker;
+  }
+
   @Override
   public void close() {
-    if (Callbacks.running()) { // close() would wait for this very thread
+    if (Callbacks.running()
+        || LeasingWorker.inCallback()) { // close() would wait for this very thread
       new Thread(this::close, "flotilla-client-close").start();
       return;
     }
@@ -81,6 +91,9 @@ public final class ClientParts implements AutoCloseable {
       if (part instanceof FetchGroupConsumer consumer) {
         consumer.closing(); // Their close timeouts run concurrently.
         consumers.add(consumer);
+      } else if (part instanceof LeasingWorker worker) {
+        worker.closing();
+        consumers.add(worker);
       }
     }
     RuntimeException first = closeAll(consumers, null);

@@ -1,5 +1,6 @@
 package io.flotilla.client.metrics;
 
+import io.flotilla.client.ConsumerHealth;
 import io.flotilla.client.ConsumerHealth.State;
 import io.flotilla.client.EventReader;
 import io.flotilla.client.GroupConsumer;
@@ -7,6 +8,7 @@ import io.flotilla.client.Handler;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerStats;
 import io.flotilla.client.Subscriber;
+import io.flotilla.client.Worker;
 import io.flotilla.client.internal.common.Arguments;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
@@ -74,11 +76,7 @@ public final class ClientMetrics implements AutoCloseable {
    */
   public ClientMetrics bind(EventReader consumer) {
     Arguments.notNull("consumer", consumer);
-    first("consumer.problem.seconds", () -> consumer.health().duration().toMillis() / 1e3);
-    for (State state : State.values()) {
-      Tags withState = tags.and("state", state.name().toLowerCase(Locale.ROOT));
-      gauge("consumer.state", withState, () -> consumer.health().state() == state ? 1 : 0);
-    }
+    health(consumer::health);
     if (consumer instanceof GroupConsumer member) {
       gauge("consumer.partitions", tags, () -> member.assignment().size());
     }
@@ -86,6 +84,25 @@ public final class ClientMetrics implements AutoCloseable {
       counter("consumer.events.missed", subscriber, Subscriber::missed);
     }
     return this;
+  }
+
+  /**
+   * Registers the worker's health, with the same gauges as for a consumer.
+   *
+   * @throws IllegalStateException if a consumer or a worker has this name already
+   */
+  public ClientMetrics bind(Worker worker) {
+    Arguments.notNull("worker", worker);
+    health(worker::health);
+    return this;
+  }
+
+  private void health(Supplier<ConsumerHealth> health) {
+    first("consumer.problem.seconds", () -> health.get().duration().toMillis() / 1e3);
+    for (State state : State.values()) {
+      Tags withState = tags.and("state", state.name().toLowerCase(Locale.ROOT));
+      gauge("consumer.state", withState, () -> health.get().state() == state ? 1 : 0);
+    }
   }
 
   /**

@@ -52,7 +52,7 @@ public final class EventTracing {
 
   /**
    * Wraps the handler so that it runs in a span of the event's trace. That span is current during
-   * the call. For {@code Subscriber.forEach} and {@code GroupConsumer.run}.
+   * the call. For {@code Subscriber.forEach}, {@code GroupConsumer.run} and {@code Worker.run}.
    */
   public <X extends Exception> Handler<ReceivedEvent, X> processing(
       Handler<ReceivedEvent, X> handler) {

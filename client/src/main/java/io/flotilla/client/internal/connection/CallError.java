@@ -79,6 +79,14 @@ public record CallError(
     return unreachable() || retry() == Retry.RETRY_ELSEWHERE || (outcomeUnknown() && !permanent());
   }
 
+  /** Whether the server itself is down, as opposed to a leader or a group's coordinator. */
+  public boolean serverDown() {
+    return is(ErrorReason.ERROR_REASON_UNSPECIFIED)
+        || is(ErrorReason.ERROR_REASON_STARTING)
+        || is(ErrorReason.ERROR_REASON_RULES_STALE)
+        || is(ErrorReason.ERROR_REASON_SHUTTING_DOWN);
+  }
+
   /** Whether no server received the call, so nothing was written. */
   public boolean unreachable() {
     return reached.compareTo(Reached.CONNECTED) < 0;

@@ -259,7 +259,7 @@ final class GroupMembership {
         reconnect(ended, error);
       } else if (!error.retryable()) {
         left = true; // The group no longer has this member.
-      } else if (isDown(error)) {
+      } else if (error.serverDown()) {
         cluster.topology().avoid(ended.route());
       }
       monitor.notifyAll();
@@ -281,7 +281,7 @@ final class GroupMembership {
     if (failed || (!error.retryable() && !ended.joined)) {
       assignment.loseAll(); // The session cannot be resumed, so it expires.
     }
-    if (error.serverFault() && (isDown(error) || failures % SAME_SERVER_FAILURES == 0)) {
+    if (error.serverFault() && (error.serverDown() || failures % SAME_SERVER_FAILURES == 0)) {
       cluster.topology().avoid(ended.route());
     }
     cluster.timer().later(this::connect, RetryPause.pauseMs(failures, error));
@@ -322,14 +322,6 @@ final class GroupMembership {
         cluster.timer().later(this::connect, RetryPause.pauseMs(Math.max(1, failures), 0));
       }
     }
-  }
-
-  /** Whether the server itself is down, as opposed to the group's coordinator. */
-  private static boolean isDown(CallError error) {
-    return error.is(ErrorReason.ERROR_REASON_UNSPECIFIED)
-        || error.is(ErrorReason.ERROR_REASON_STARTING)
-        || error.is(ErrorReason.ERROR_REASON_RULES_STALE)
-        || error.is(ErrorReason.ERROR_REASON_SHUTTING_DOWN);
   }
 
   /** Releases revoked partitions, so that other members can get them. */

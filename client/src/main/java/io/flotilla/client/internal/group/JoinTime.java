@@ -3,7 +3,7 @@ package io.flotilla.client.internal.group;
 import java.util.concurrent.locks.LockSupport;
 
 /** Chooses the time that {@code latest} means for a member. Stateless. */
-final class JoinTime {
+public final class JoinTime {
 
   private static final long PAUSE_NANOS = 100_000;
 
@@ -13,7 +13,7 @@ final class JoinTime {
    * Waits for the next millisecond, and returns it. Append times are whole milliseconds, so only
    * this separates the events before the call from those after it.
    */
-  static long awaitNextMs() {
+  public static long awaitNextMs() {
     long calledMs = System.currentTimeMillis();
     long nowMs = calledMs;
     while (nowMs == calledMs) {

@@ -6,12 +6,13 @@ import io.flotilla.client.Header;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.StoredBatch;
+import io.flotilla.proto.v1.LeasedEvent;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes the events of a stored batch, from the reader's position on. Pure. */
-final class EventDecoder {
+/** Turns the protocol's events into those of the API. Pure. */
+public final class EventDecoder {
 
   private EventDecoder() {}
 
@@ -55,6 +56,23 @@ final class EventDecoder {
       reader.handedOut = offset + 1;
     }
     return true;
+  }
+
+  /** Decodes an event of a work group. */
+  public static ReceivedEvent leased(LeasedEvent leased) {
+    var received = leased.getReceived();
+    Event event = received.getEvent();
+    return new ReceivedEvent(
+        leased.getTopic(),
+        received.getPartition(),
+        received.getOffset(),
+        Instant.ofEpochMilli(event.getTimestampUnixMs()),
+        Instant.ofEpochMilli(received.getAppendTimeUnixMs()),
+        bytes(event.hasKey(), event.getKey()),
+        bytes(event.hasValue(), event.getValue()),
+        headers(event),
+        null,
+        leased.getDeliveryAttempt());
   }
 
   private static byte @Nullable [] bytes(boolean present, ByteString bytes) {

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The current errors of one activity of a consumer: reading, joining or committing. Each subject,
  * such as a partition, has at most one, until its next success. Logs when the activity fails and
- * when it recovers. Guarded by the {@link Fetcher}'s monitor.
+ * when it recovers. Guarded by its owner's monitor.
  */
 public final class Problems {
 

@@ -1,0 +1,310 @@
+package io.flotilla.client.internal.work;
+
+import io.flotilla.client.ConsumerHealth;
+import io.flotilla.client.ConsumerHealth.State;
+import io.flotilla.client.FlotillaClientException;
+import io.flotilla.client.Handler;
+import io.flotilla.client.NackException;
+import io.flotilla.client.ReceivedEvent;
+import io.flotilla.client.WorkOptions;
+import io.flotilla.client.Worker;
+import io.flotilla.client.internal.common.Arguments;
+import io.flotilla.client.internal.common.Deadlines;
+import io.flotilla.client.internal.connection.ClusterConnection;
+import io.flotilla.client.internal.work.Leases.Lease;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A member of a work group. {@link WorkSession} gets events and sends answers, {@link Leases} keeps
+ * them, and this class runs the handlers on its own threads. The thread that has called {@link
+ * #run} only waits, and then does the closing. One monitor guards all state.
+ */
+public final class LeasingWorker implements Worker {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LeasingWorker.class);
+
+  /** True in a thread that closing would wait for. */
+  static final ThreadLocal<Boolean> IN_CALLBACK = ThreadLocal.withInitial(() -> false);
+
+  private static final Duration FOR_EVER = ChronoUnit.FOREVER.getDuration();
+  private static final Duration LAST_RESULTS = Duration.ofSeconds(5);
+  private static final Duration LEAVE_MAX = Duration.ofSeconds(3);
+  private static final long CHECK_MS = 100;
+
+  /** At most one failure of a handler is logged in this time. */
+  private static final long LOG_NANOS = Duration.ofSeconds(1).toNanos();
+
+  private static final AtomicInteger THREADS = new AtomicInteger();
+
+  private final Object monitor = new Object();
+  private final WorkOptions options;
+  private final ClusterConnection cluster;
+  private final Set<AutoCloseable> parts;
+  private final Leases leases;
+  private final WorkSession session;
+  private final ExecutorService threads = Executors.newCachedThreadPool(LeasingWorker::thread);
+  private final AtomicLong loggedNanos = new AtomicLong(System.nanoTime() - LOG_NANOS);
+
+  private @Nullable Handler<ReceivedEvent, ?> handler;
+  private @Nullable Error fatal;
+  private boolean threadStarting;
+  private boolean closed;
+  private boolean finished;
+
+  public LeasingWorker(WorkOptions options, ClusterConnection cluster, Set<AutoCloseable> parts) {
+    this.options = options;
+    this.cluster = cluster;
+    this.parts = parts;
+    this.leases = new Leases(options);
+    this.session = new WorkSession(options, cluster, monitor, leases, this::changed);
+  }
+
+  private static Thread thread(Runnable task) {
+    Thread thread = new Thread(task, "flotilla-worker-" + THREADS.incrementAndGet());
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  /** Whether this thread is in a handler or a listener of a worker. */
+  public static boolean inCallback() {
+    return IN_CALLBACK.get();
+  }
+
+  @Override
+  public void run(Handler<ReceivedEvent, ?> handler) {
+    Arguments.notNull("handler", handler);
+    synchronized (monitor) {
+      if (closed) {
+        return;
+      }
+      if (this.handler != null) {
+        throw new IllegalStateException("the worker is running already");
+      }
+      Runnable stopChecking = cluster.timer().every(this::check, CHECK_MS);
+      this.handler = handler;
+      try {
+        session.connect();
+        await(() -> closed || session.failure() != null, FOR_EVER);
+        finish();
+      } finally {
+        stopChecking.run();
+        session.close();
+        markFinished();
+      }
+      if (fatal != null) {
+        throw fatal;
+      }
+      FlotillaClientException failure = session.failure();
+      if (failure != null) {
+        throw failure;
+      }
+    }
+  }
+
+  private void check() {
+    session.checkSilence();
+    synchronized (monitor) {
+      leases.releaseOverdue();
+      session.flushSoon();
+    }
+  }
+
+  /** Does what a change of state calls for. */
+  private void changed() {
+    addThread();
+    session.flushSoon();
+    if (closed || session.failure() != null) {
+      monitor.notifyAll();
+    }
+  }
+
+  /** Adds one thread at a time, and that one adds the next. So fast handlers need only a few. */
+  private void addThread() {
+    if (!threadStarting && mayBegin()) {
+      threadStarting = true;
+      try {
+        threads.execute(this::work);
+      } catch (OutOfMemoryError e) { // The process may have no more threads.
+        fail(e);
+      }
+    }
+  }
+
+  private boolean mayBegin() {
+    return !closed
+        && leases.hasWaiting()
+        && leases.running() < options.concurrency()
+        && session.isJoined();
+  }
+
+  /** Processes events until none can begin. */
+  private void work() {
+    IN_CALLBACK.set(true);
+    Handler<ReceivedEvent, ?> called;
+    Lease lease;
+    synchronized (monitor) {
+      threadStarting = false;
+      called = Objects.requireNonNull(handler);
+      lease = next();
+    }
+    while (lease != null) {
+      Answer answer = handle(called, lease.event);
+      synchronized (monitor) {
+        leases.end(lease, answer);
+        boolean unused = Thread.interrupted(); // That was meant for the last event.
+        lease = next();
+      }
+    }
+  }
+
+  private @Nullable Lease next() {
+    Lease lease = mayBegin() ? leases.begin() : null;
+    if (lease != null) { // Otherwise the waiting events' keys are busy, and no thread can help.
+      addThread();
+    }
+    session.flushSoon();
+    if (closed) {
+      monitor.notifyAll();
+    }
+    return lease;
+  }
+
+  private Answer handle(Handler<ReceivedEvent, ?> called, ReceivedEvent event) {
+    try {
+      called.handle(event);
+      return Answer.ACK;
+    } catch (NackException e) {
+      return Answer.after(e);
+    } catch (Error e) {
+      fail(e);
+      return Answer.after(e);
+    } catch (Throwable e) {
+      log(event, e);
+      return Answer.after(e);
+    }
+  }
+
+  private void log(ReceivedEvent event, Throwable thrown) {
+    long now = System.nanoTime();
+    long last = loggedNanos.get();
+    if (now - last >= LOG_NANOS && loggedNanos.compareAndSet(last, now)) {
+      LOG.warn(
+          "the handler has failed event={} attempt={} workGroup={}",
+          event,
+          event.deliveryAttempt(),
+          options.group(),
+          thrown);
+    }
+  }
+
+  private void fail(Error error) {
+    synchronized (monitor) {
+      if (fatal == null) {
+        fatal = error;
+      }
+      closing();
+    }
+  }
+
+  @Override
+  public ConsumerHealth health() {
+    synchronized (monitor) {
+      FlotillaClientException failure = session.failure();
+      if (failure != null) {
+        Duration since =
+            session.problems.health().map(ConsumerHealth::duration).orElse(Duration.ZERO);
+        return new ConsumerHealth(State.FAILED, since, String.valueOf(failure.getMessage()));
+      }
+      if (closed) {
+        return new ConsumerHealth(State.CLOSED, Duration.ZERO, "");
+      }
+      State state = session.problems.everSucceeded() ? State.WORKING : State.STARTING;
+      return session.problems.health().orElse(new ConsumerHealth(state, Duration.ZERO, ""));
+    }
+  }
+
+  /** Begins no more events. Does not wait. */
+  public void closing() {
+    synchronized (monitor) {
+      closed = true;
+      if (handler == null) {
+        markFinished();
+      }
+      monitor.notifyAll();
+    }
+  }
+
+  @Override
+  public void close() {
+    synchronized (monitor) {
+      closing();
+      if (!inCallback()) {
+        await(() -> finished, FOR_EVER); // Each step of finish() has a limit.
+      }
+    }
+  }
+
+  private void finish() {
+    closed = true;
+    boolean interrupted = Thread.interrupted(); // An interrupt is a usual way to end run().
+    leases.releaseWaiting();
+    session.flushSoon();
+    if (!await(() -> leases.running() == 0, options.closeTimeout())) {
+      LOG.warn(
+          "interrupting {} handlers; their events will be delivered again. closeTimeout is {}"
+              + " workGroup={}",
+          leases.running(),
+          Deadlines.text(options.closeTimeout()),
+          options.group());
+      leases.abandon();
+    }
+    interrupted |= Thread.interrupted();
+    if (!await(this::isConfirmed, LAST_RESULTS)) {
+      LOG.warn(
+          "closing without a result for {} events; they may be delivered again workGroup={}",
+          leases.unconfirmed(),
+          options.group());
+    }
+    leases.releaseWaiting();
+    session.leave();
+    await(session::hasLeft, LEAVE_MAX);
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private boolean isConfirmed() {
+    return session.hasTold()
+        && (session.failure() == null ? leases.unconfirmed() : leases.running()) == 0;
+  }
+
+  private void markFinished() {
+    closed = true;
+    finished = true;
+    threads.shutdown();
+    parts.remove(this);
+    monitor.notifyAll();
+  }
+
+  /** Returns false after the timeout, or if the thread is interrupted. */
+  private boolean await(BooleanSupplier condition, Duration timeout) {
+    long deadline = Deadlines.deadline(timeout);
+    while (!condition.getAsBoolean()) {
+      if (!Deadlines.until(monitor, deadline)) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

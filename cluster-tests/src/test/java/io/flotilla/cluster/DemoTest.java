@@ -37,4 +37,16 @@ class DemoTest {
     assertThat(demo.lines()).as("lines").hasSizeLessThanOrEqualTo(LINES_MAX);
     System.out.println(demo.lastLine());
   }
+
+  @Test
+  @Tag("campaign")
+  void eachUserGetsNotificationsInOrderThoughAWorkerAndALeaderAreKilled() {
+    Build.prepare();
+    Script.Result demo = Script.in(NodeProcess.home()).run(DEMO_MAX, "./flotilla", "demo", "work");
+
+    assertThat(demo.exitCode()).as(demo.output()).isZero();
+    assertThat(demo.lastLine())
+        .startsWith("demo: published=72 sent=71 dead-lettered=1 lost=0 out-of-order=0 ");
+    assertThat(demo.lines()).as("lines").hasSizeLessThanOrEqualTo(LINES_MAX);
+  }
 }

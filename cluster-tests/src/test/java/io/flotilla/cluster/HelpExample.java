@@ -87,7 +87,7 @@ record HelpExample(String text) {
       case "operation" -> words.contains("drain-4") ? Kind.NODES : Kind.RESPONSES;
       case "certs", "security", "user", "acl", "login", "logout" -> Kind.SECURED;
       case "demo" -> Kind.THROW_AWAY;
-      case "subscribe", "top" -> ends(words) ? Kind.RESPONSES : Kind.GOES_ON;
+      case "subscribe", "work", "top" -> ends(words) ? Kind.RESPONSES : Kind.GOES_ON;
       default -> words.contains("--watch") ? Kind.GOES_ON : Kind.RESPONSES;
     };
   }
@@ -104,7 +104,7 @@ record HelpExample(String text) {
   }
 
   private static boolean ends(List<String> words) {
-    return words.contains("--max") || words.contains("--until-end");
+    return words.contains("--max") || words.stream().anyMatch(word -> word.startsWith("--until-"));
   }
 
   /** The words of the command, after any pipe and variable assignments. */

@@ -9,7 +9,7 @@ import io.flotilla.cli.cluster.ClusterCommands;
 import io.flotilla.cli.command.CommandTable;
 import io.flotilla.cli.command.DurationConverter;
 import io.flotilla.cli.command.HelpLayout;
-import io.flotilla.cli.demo.DemoCommand;
+import io.flotilla.cli.demo.DemoCommands;
 import io.flotilla.cli.doctor.DoctorCommand;
 import io.flotilla.cli.doctor.ExplainGroupCommand;
 import io.flotilla.cli.doctor.ExplainPartitionCommand;
@@ -23,6 +23,7 @@ import io.flotilla.cli.subscribe.SubscribeCommand;
 import io.flotilla.cli.top.TopCommand;
 import io.flotilla.cli.topic.TopicCommand;
 import io.flotilla.cli.verify.VerifyCommand;
+import io.flotilla.cli.work.WorkCommand;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -76,7 +77,7 @@ final class FlotillaCommand {
         .with(
             "demo",
             "Starts three nodes, publishes, kills a leader: no event is lost or duplicated.",
-            () -> new DemoCommand())
+            () -> DemoCommands.table())
         .with("up", "Starts a cluster on this machine and keeps it running.", () -> new UpCommand())
         .with(
             "node",
@@ -90,6 +91,10 @@ final class FlotillaCommand {
             "subscribe",
             "Shows the events of a topic, first stored ones and then live ones, until Ctrl-C.",
             () -> new SubscribeCommand())
+        .with(
+            "work",
+            "Runs a command for each event, with retries, and in order for each key.",
+            () -> new WorkCommand())
         .with("get", "Shows one event with all its fields.", () -> new GetCommand())
         .with(
             "search",

@@ -123,7 +123,8 @@ final class AllCommandsTest {
     Object user = command.getCommandSpec().userObject();
     assertThat(user).isInstanceOf(Action.class);
     List<String> words = new ArrayList<>(List.of(Words.of(HelpLayout.examplesOf(command).get(0))));
-    words.addAll(List.of("--output", "schema"));
+    words.addAll(
+        words.contains("--") ? words.indexOf("--") : words.size(), List.of("--output", "schema"));
     CommandLineRun run = CommandLineRun.of(words.toArray(String[]::new));
 
     assertThat(run.exitCode()).as(run.err()).isZero();

@@ -63,7 +63,8 @@ final class SchemasTest {
   /** The schema without its descriptions, which may change. */
   private static JsonNode schema(CommandLine command) throws IOException {
     List<String> words = new ArrayList<>(List.of(Words.of(HelpLayout.examplesOf(command).get(0))));
-    words.addAll(List.of("--output", "schema"));
+    words.addAll(
+        words.contains("--") ? words.indexOf("--") : words.size(), List.of("--output", "schema"));
     CommandLineRun run = CommandLineRun.of(words.toArray(String[]::new));
     assertThat(run.exitCode()).as(run.err()).isZero();
     JsonNode schema = JSON.readTree(run.out());

@@ -15,13 +15,21 @@ public final class Interruption implements AutoCloseable {
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
   private final CountDownLatch finished = new CountDownLatch(1);
+  private final Duration stopTimeout;
   private volatile boolean came;
 
-  private Interruption() {}
+  private Interruption(Duration stopTimeout) {
+    this.stopTimeout = stopTimeout;
+  }
 
   /** Installs the shutdown hook. */
   public static Interruption install() {
-    Interruption interruption = new Interruption();
+    return install(STOP_TIMEOUT);
+  }
+
+  /** The same, for a command that needs this long to clean up. */
+  public static Interruption install(Duration stopTimeout) {
+    Interruption interruption = new Interruption(stopTimeout);
     Runtime.getRuntime().addShutdownHook(new Thread(interruption::onSignal, "interruption"));
     return interruption;
   }
@@ -29,7 +37,7 @@ public final class Interruption implements AutoCloseable {
   private void onSignal() {
     came = true;
     try {
-      var unused = finished.await(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+      var unused = finished.await(stopTimeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -14,14 +14,16 @@ record DemoOutput(
     @Doc("Events that the subscriber received.") long received,
     @Doc("Acknowledged events that were not received at their offset.") long lost,
     @Doc("Events received more than once.") long duplicated,
-    @Doc("The longest time between two acknowledgements of a partition.") long longestPauseMs) {
+    @Doc("The longest time between two acknowledgements of a partition.") long longestPauseMs)
+    implements DemoAction.Result {
 
-  boolean success() {
+  @Override
+  public boolean success() {
     return acknowledged > 0 && lost == 0 && duplicated == 0;
   }
 
-  /** A short table and the last line. */
-  List<String> text() {
+  @Override
+  public List<String> text() {
     List<Map.Entry<String, Long>> rows =
         List.of(
             Map.entry("published", published),

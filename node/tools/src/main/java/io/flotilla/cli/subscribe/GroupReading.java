@@ -1,5 +1,6 @@
 package io.flotilla.cli.subscribe;
 
+import io.flotilla.cli.command.HealthNotes;
 import io.flotilla.cli.command.Interruption;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
@@ -72,7 +73,7 @@ final class GroupReading implements GroupListener {
   void run() {
     try (Interruption interruption = Interruption.install();
         consumer) {
-      HealthNotes health = new HealthNotes(terminal);
+      HealthNotes health = new HealthNotes(terminal, "reading");
       writer.begin();
       while (left > 0 && !interruption.isSignalled()) {
         for (ReceivedEvent event : poll()) {

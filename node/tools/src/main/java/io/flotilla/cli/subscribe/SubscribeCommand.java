@@ -2,6 +2,7 @@ package io.flotilla.cli.subscribe;
 
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.command.HealthNotes;
 import io.flotilla.cli.command.Interruption;
 import io.flotilla.cli.command.PositionConverter;
 import io.flotilla.cli.error.Advice;
@@ -144,7 +145,7 @@ public final class SubscribeCommand extends ClusterAction<List<EventJson.Fields>
         printer.terminal().note("following \"" + topic + "\"; Ctrl-C ends");
       }
       writer.begin();
-      HealthNotes health = new HealthNotes(printer.terminal());
+      HealthNotes health = new HealthNotes(printer.terminal(), "reading");
       first.forEach(writer::write);
       boolean onlyLast = last != null && untilEnd;
       long missed = 0;

@@ -1,7 +1,6 @@
 package io.flotilla.cli.demo;
 
 import io.flotilla.cli.command.Action;
-import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.LibraryLogs;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.local.ClusterFolder;
@@ -11,25 +10,34 @@ import io.flotilla.client.FlotillaClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 
 /**
- * {@code flotilla demo}: starts a cluster in a temporary folder, runs the demo, and checks its
- * result. The folder is deleted on success and kept on failure. The processes are always stopped.
+ * A demo: starts a cluster in a temporary folder, runs its steps, and checks their result. The
+ * folder is deleted on success and kept on failure. The processes are always stopped.
  */
-@Examples(
-    value = {"flotilla demo", "flotilla demo -o json"},
-    seeAlso = {"flotilla up"})
-public final class DemoCommand extends Action<DemoOutput> {
+abstract class DemoAction<O extends Record & DemoAction.Result> extends Action<O> {
 
   private static final int NODES = 3;
   private static final Duration ASK_TIMEOUT = Duration.ofSeconds(5);
 
+  /** How a demo has ended. */
+  interface Result {
+    boolean success();
+
+    /** A short table and the last line. */
+    List<String> text();
+  }
+
+  /** Runs the steps on a cluster that is ready, and has the topic. */
+  abstract O steps(DemoCluster demo) throws Exception;
+
   @Override
-  protected ExitCode run(Printer printer) throws Exception {
+  protected final ExitCode run(Printer printer) throws Exception {
     LibraryLogs.turnOff();
     Path temporary = Files.createTempDirectory("flotilla-demo-");
     ClusterFolder folder = ClusterFolder.create(temporary, NODES, 0).withKafkaPort(0);
-    DemoOutput reply;
+    O reply;
     try {
       reply = runDemo(folder, printer);
     } catch (Exception e) {
@@ -45,10 +53,12 @@ public final class DemoCommand extends Action<DemoOutput> {
     return reply.success() ? ExitCode.DONE : ExitCode.NO;
   }
 
-  private static DemoOutput runDemo(ClusterFolder folder, Printer printer) throws Exception {
+  private O runDemo(ClusterFolder folder, Printer printer) throws Exception {
     try (LocalCluster cluster = new LocalCluster(folder, printer.terminal().environment());
         FlotillaClient client = folder.client(ASK_TIMEOUT)) {
-      return new DemoSteps(folder, cluster, client, printer).run();
+      DemoCluster demo = new DemoCluster(folder, cluster, client, printer);
+      demo.start();
+      return steps(demo);
     }
   }
 }

@@ -1,4 +1,4 @@
-package io.flotilla.cli.subscribe;
+package io.flotilla.cli.command;
 
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.client.ConsumerHealth;
@@ -8,25 +8,30 @@ import java.time.Duration;
  * Notes when a consumer cannot work, and when it can again. The command line does not show the
  * client's log. Confined to the command's thread.
  */
-final class HealthNotes {
+public final class HealthNotes {
 
   /** Shorter problems, such as an election, get no note. */
   private static final Duration QUIET = Duration.ofSeconds(3);
 
   private final Terminal terminal;
+  private final String activity;
   private boolean noted;
 
-  HealthNotes(Terminal terminal) {
+  /**
+   * @param activity what goes on after a problem, such as "reading"
+   */
+  public HealthNotes(Terminal terminal, String activity) {
+    this.activity = activity;
     this.terminal = terminal;
   }
 
-  void check(ConsumerHealth health) {
+  public void check(ConsumerHealth health) {
     if (!noted && health.duration().compareTo(QUIET) >= 0) {
       noted = true;
       terminal.note("warning: " + health.problem());
     } else if (noted && health.state() == ConsumerHealth.State.WORKING) {
       noted = false;
-      terminal.note("note: reading again");
+      terminal.note("note: " + activity + " again");
     }
   }
 }

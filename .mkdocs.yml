@@ -49,6 +49,7 @@ nav:
       - concepts/durability.md
       - concepts/retries.md
       - concepts/groups.md
+      - concepts/work-groups.md
       - concepts/retention.md
       - concepts/security.md
       - concepts/limits.md

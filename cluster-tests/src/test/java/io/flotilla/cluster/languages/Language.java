@@ -34,7 +34,7 @@ enum Language {
       export GOMODCACHE=$EXAMPLES/target/modules
       rm -rf $GOMODCACHE
       {page}
-      for program in publish subscribe; do go build $program.go connection.go; done""",
+      for program in publish subscribe work; do go build $program.go connection.go; done""",
       "./{program}"),
   CPP(
       "g++ --version && make --version && {protoc} && command -v grpc_cpp_plugin"

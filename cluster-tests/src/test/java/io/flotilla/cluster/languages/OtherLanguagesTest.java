@@ -189,6 +189,30 @@ class OtherLanguagesTest {
     }
   }
 
+  @ParameterizedTest
+  @MethodSource("packaged")
+  void inAWorkGroupAFailingEventHoldsUpOnlyItsKey(Language language) throws IOException {
+    String topic = "jobs-" + language.folderName();
+    cluster.createTopic(topic, 1);
+    try (FlotillaClient client = FlotillaClient.connect(cluster.servers());
+        Producer producer = client.producer();
+        Worker worker = new Worker(project(language), "work", cluster.server(1), topic, topic)) {
+      Event notText = Event.of(new byte[] {'1'}, new byte[] {(byte) 0xff});
+      for (Event event :
+          List.of(notText, Event.of("1", "a"), Event.of("2", "b"), Event.of("2", "c"))) {
+        producer.publish(topic, event).join();
+      }
+
+      worker.awaitHandled(2);
+
+      assertThat(worker.handled()).containsExactly("2 b (attempt 1)", "2 c (attempt 1)");
+      assertThat(client.admin().workGroups().listFailing(topic, "", 10))
+          .singleElement()
+          .asString()
+          .containsIgnoringCase("utf-8");
+    }
+  }
+
   /** The other tests use the Python with new libraries. */
   @Test
   void theWheelAlsoWorksWithDebiansOlderLibraries() throws IOException {

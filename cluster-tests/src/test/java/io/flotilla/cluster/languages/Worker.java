@@ -24,10 +24,16 @@ final class Worker implements AutoCloseable {
   private final StringBuilder printed = new StringBuilder();
 
   Worker(Project project, String server, String topic) throws IOException {
+    this(project, "worker", server, topic, GROUP);
+  }
+
+  /** Runs this program instead, in this group. */
+  Worker(Project project, String program, String server, String topic, String group)
+      throws IOException {
     this.topic = topic;
     log = Files.createTempFile(project.folder(), "worker", ".log");
     process =
-        new ProcessBuilder(project.command("worker", server, topic, GROUP))
+        new ProcessBuilder(project.command(program, server, topic, group))
             .directory(project.folder().toFile())
             .redirectError(log.toFile())
             .start();

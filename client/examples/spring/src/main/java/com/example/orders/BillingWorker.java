@@ -2,19 +2,16 @@ package com.example.orders;
 
 import io.flotilla.client.ConsumerHealth;
 import io.flotilla.client.FlotillaClient;
-import io.flotilla.client.GroupConsumer;
-import io.flotilla.client.GroupOptions;
 import io.flotilla.client.Handler;
+import io.flotilla.client.NackException;
 import io.flotilla.client.ReceivedEvent;
-import io.flotilla.client.StartPosition;
+import io.flotilla.client.WorkOptions;
+import io.flotilla.client.Worker;
 import io.flotilla.client.metrics.ClientMetrics;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
@@ -23,18 +20,16 @@ import org.springframework.stereotype.Component;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Bills orders as a member of a consumer group, and reports whether it can. */
+/** Bills orders as a member of a work group, and reports whether it can. */
 @Component
 class BillingWorker implements SmartLifecycle, HealthIndicator {
-
-  private static final Logger LOG = LoggerFactory.getLogger(BillingWorker.class);
 
   private final FlotillaClient client;
   private final FlotillaProperties properties;
   private final Billing billing;
   private final JsonMapper json;
   private final ClientMetrics metrics;
-  private volatile @Nullable GroupConsumer consumer;
+  private volatile @Nullable Worker worker;
 
   BillingWorker(
       FlotillaClient client,
@@ -49,56 +44,40 @@ class BillingWorker implements SmartLifecycle, HealthIndicator {
     this.metrics = ClientMetrics.of(registry, "billing");
   }
 
+  // --8<-- [start:work]
   @Override
   public void start() {
-    GroupConsumer member =
-        client.join(
-            GroupOptions.builder()
-                .group(properties.group())
-                .topics(properties.topic())
-                .from(StartPosition.earliest())
-                .closeTimeout(Duration.ofSeconds(20)) // Kubernetes kills a pod after 30 s.
-                .build());
-    consumer = member;
+    Worker member =
+        client.worker(
+            WorkOptions.of(properties.group(), properties.topic())
+                .concurrency(20)
+                .deadLetterTopic(properties.deadLetterTopic())
+                .closeTimeout(Duration.ofSeconds(20))); // Kubernetes kills a pod after 30 s.
+    worker = member;
     Handler<ReceivedEvent, RuntimeException> handler = metrics.bind(member).timed(this::handle);
-    new Thread(() -> work(member, handler), "billing").start();
+    new Thread(() -> member.run(handler), "billing").start();
   }
-
-  // --8<-- [start:work]
-  private void work(GroupConsumer member, Handler<ReceivedEvent, RuntimeException> handler) {
-    while (member.health().state() != ConsumerHealth.State.CLOSED) {
-      try {
-        member.run(handler);
-      } catch (RuntimeException e) {
-        LOG.warn("billing failed, and is tried again in a second", e);
-        LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
-      }
-    }
-  }
-
-  // --8<-- [end:work]
 
   private void handle(ReceivedEvent event) {
     Order order;
     try {
       order = json.readValue(Objects.requireNonNullElse(event.value(), new byte[0]), Order.class);
     } catch (JacksonException e) {
-      // Another attempt would fail too, and hold up the rest of the partition.
-      LOG.error("skipped {}, which is not an order: {}", event, e.getOriginalMessage());
-      return;
+      throw NackException.noRetry("not an order: " + e.getOriginalMessage());
     }
     if (order == null) {
-      LOG.error("skipped {}, which is null", event);
-      return;
+      throw NackException.noRetry("not an order: null");
     }
-    billing.bill(order);
+    billing.bill(order); // If this throws, the order is retried.
   }
 
-  /** Waits for the running handler, commits, and leaves the group. */
+  // --8<-- [end:work]
+
+  /** Waits for the running handlers and their acks, and leaves the group. */
   @Override
   public void stop() {
-    GroupConsumer member = consumer;
-    consumer = null;
+    Worker member = worker;
+    worker = null;
     try (metrics) {
       if (member != null) {
         member.close();
@@ -108,12 +87,12 @@ class BillingWorker implements SmartLifecycle, HealthIndicator {
 
   @Override
   public boolean isRunning() {
-    return consumer != null;
+    return worker != null;
   }
 
   @Override
   public Health health() {
-    GroupConsumer member = consumer;
+    Worker member = worker;
     if (member == null) {
       return Health.outOfService().build();
     }

@@ -10,6 +10,7 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
  *
  * @param ca the PEM file of the cluster's CA; null: no encryption
  * @param token identifies this service; needs {@code ca}
+ * @param deadLetterTopic where orders go that cannot be billed
  * @param unhealthyAfter how long the worker may retry before it counts as down
  */
 @ConfigurationProperties("flotilla")
@@ -19,4 +20,5 @@ record FlotillaProperties(
     @Nullable String token,
     String topic,
     String group,
+    String deadLetterTopic,
     Duration unhealthyAfter) {}

@@ -76,10 +76,13 @@ class OrdersApplicationTest {
 
   @BeforeAll
   static void createTheTopicAndTheUser(
-      FlotillaClient admin, @Topic(value = "orders", partitions = 2) TopicHandle orders) {
+      FlotillaClient admin,
+      @Topic(value = "orders", partitions = 2) TopicHandle orders,
+      @Topic("failed-orders") TopicHandle failed) {
     List<AccessRule> rules =
         List.of(
             WRITE,
+            new AccessRule(OPERATION_WRITE, RESOURCE_TOPIC, "failed-orders", false),
             new AccessRule(OPERATION_READ, RESOURCE_TOPIC, "orders", false),
             new AccessRule(OPERATION_READ, RESOURCE_GROUP, "billing", false));
     token = admin.access().createUser("shop", List.of(), rules);
@@ -123,7 +126,7 @@ class OrdersApplicationTest {
   }
 
   @Test
-  void whatIsNotAnOrderIsRejectedOrSkipped() {
+  void whatIsNotAnOrderIsRejectedOrDeadLettered(@Topic("failed-orders") TopicHandle failed) {
     post("{\"id\":\"o-2\",\"cents\":1}").expectStatus().isBadRequest();
 
     orders.publish("ada", "not JSON");
@@ -134,6 +137,9 @@ class OrdersApplicationTest {
     group.awaitCaughtUp(SOON);
     verify(billing).bill(BOOKS);
     verifyNoMoreInteractions(billing);
+    assertThat(failed.awaitEvents(3, SOON))
+        .extracting(ReceivedEvent::valueText)
+        .containsExactly("not JSON", "null", null);
   }
 
   @Test
@@ -166,7 +172,7 @@ class OrdersApplicationTest {
   /** After SIGTERM, Spring stops the beans in the same way before it closes them. */
   @Test
   @DirtiesContext
-  void aShutdownFinishesTheOrderCommitsItAndLeavesTheGroup(
+  void aShutdownFinishesTheOrderAcknowledgesItAndLeavesTheGroup(
       @Autowired ConfigurableApplicationContext context,
       @Autowired BillingWorker worker,
       Admin admin) {

@@ -18,6 +18,9 @@ import java.util.Set;
  * @param skipBackup while the {@linkplain Backups backup} runs, a change that may remove events
  *     first waits up to 15 s until they are restorable, or fails with BACKUP_INCOMPLETE. True: do
  *     not wait
+ * @param allowReorder while an ordered work group has the topic, added partitions are rejected with
+ *     POLICY_VIOLATION, because a key could be processed in two partitions at once. True: add them
+ *     anyway
  */
 public record TopicChange(
     String topic,
@@ -26,7 +29,8 @@ public record TopicChange(
     int partitions,
     int replicationFactor,
     boolean validateOnly,
-    boolean skipBackup) {
+    boolean skipBackup,
+    boolean allowReorder) {
 
   public TopicChange {
     Arguments.notNull("topic", topic);
@@ -43,7 +47,7 @@ public record TopicChange(
       int partitions,
       int replicationFactor,
       boolean validateOnly) {
-    this(topic, set, reset, partitions, replicationFactor, validateOnly, false);
+    this(topic, set, reset, partitions, replicationFactor, validateOnly, false, false);
   }
 
   /** A change that only sets the given settings. */
@@ -53,22 +57,31 @@ public record TopicChange(
 
   public TopicChange withReset(Set<TopicSettings.Name> names) {
     return new TopicChange(
-        topic, set, names, partitions, replicationFactor, validateOnly, skipBackup);
+        topic, set, names, partitions, replicationFactor, validateOnly, skipBackup, allowReorder);
   }
 
   public TopicChange withPartitions(int count) {
-    return new TopicChange(topic, set, reset, count, replicationFactor, validateOnly, skipBackup);
+    return new TopicChange(
+        topic, set, reset, count, replicationFactor, validateOnly, skipBackup, allowReorder);
   }
 
   public TopicChange withReplicationFactor(int count) {
-    return new TopicChange(topic, set, reset, partitions, count, validateOnly, skipBackup);
+    return new TopicChange(
+        topic, set, reset, partitions, count, validateOnly, skipBackup, allowReorder);
   }
 
   public TopicChange withValidateOnly(boolean only) {
-    return new TopicChange(topic, set, reset, partitions, replicationFactor, only, skipBackup);
+    return new TopicChange(
+        topic, set, reset, partitions, replicationFactor, only, skipBackup, allowReorder);
   }
 
   public TopicChange withSkipBackup(boolean skip) {
-    return new TopicChange(topic, set, reset, partitions, replicationFactor, validateOnly, skip);
+    return new TopicChange(
+        topic, set, reset, partitions, replicationFactor, validateOnly, skip, allowReorder);
+  }
+
+  public TopicChange withAllowReorder(boolean allow) {
+    return new TopicChange(
+        topic, set, reset, partitions, replicationFactor, validateOnly, skipBackup, allow);
   }
 }

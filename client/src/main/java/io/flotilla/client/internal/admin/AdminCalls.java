@@ -157,6 +157,7 @@ public final class AdminCalls implements Admin {
             .setReplicationFactor(change.replicationFactor())
             .setValidateOnly(change.validateOnly())
             .setSkipBackup(change.skipBackup())
+            .setAllowReorder(change.allowReorder())
             .build();
     return Wire.topic(
         admin(stub -> stub.alterTopic(request), UnaryCalls.Repeat.IDEMPOTENT).getTopic());

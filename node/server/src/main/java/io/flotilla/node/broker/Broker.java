@@ -23,6 +23,7 @@ import io.flotilla.node.broker.group.KafkaGroupApi;
 import io.flotilla.node.broker.group.LeaderOffsetCalls;
 import io.flotilla.node.broker.group.OffsetCleaner;
 import io.flotilla.node.broker.group.OffsetRouting;
+import io.flotilla.node.broker.group.OrderedWork;
 import io.flotilla.node.broker.group.UnclaimedLag;
 import io.flotilla.node.broker.member.MemberApi;
 import io.flotilla.node.broker.publish.PublishApi;
@@ -159,7 +160,6 @@ public final class Broker {
     backup = new BackupApi(router, backups, secured);
     TopicsOnDemand onDemand =
         new TopicsOnDemand(topicCalls, audit, settings.autoCreate(), settings.partitions());
-    topics = new TopicApi(topicCalls, onDemand, pages, self);
     catalog = new CatalogApi(router, settings.defaults(), self);
     cluster = new ClusterApi(router, settings, node, connectivity, self, backups);
     topology = new TopologyApi(router, node, onDemand);
@@ -170,6 +170,8 @@ public final class Broker {
 
     GroupCalls groupCalls = new GroupCalls(router);
     OffsetRouting offsets = new OffsetRouting(router, new LeaderOffsetCalls(router, Time.SYSTEM));
+    OrderedWork orderedWork = new OrderedWork(router, groupCalls, offsets);
+    topics = new TopicApi(topicCalls, onDemand, pages, self, orderedWork);
     groups = new GroupApi(router, pages, groupCalls, offsets);
     kafkaGroups = new KafkaGroupApi(router, groupCalls, offsets, grouping.coordinators());
     members = new MemberApi(router, groupCalls, offsets, settings, traces);

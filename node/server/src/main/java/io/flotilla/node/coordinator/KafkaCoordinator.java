@@ -6,6 +6,7 @@ import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.GroupKinds;
 import io.flotilla.node.model.KafkaRefusal;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
@@ -127,6 +128,11 @@ final class KafkaCoordinator {
     GroupImage image = host.image(name);
     if (!leads || (image != null && image.hasMembersBefore(host.generationMin()))) {
       throw Coordinator.notLeader(host.number()); // TopicUpdates removes members after a recovery.
+    }
+    boolean joins =
+        request.hasJoin() || (request.hasConsumerHeartbeat() && request.getGeneration() == 0);
+    if (image != null && image.state().hasWork() && (joins || request.hasCommit())) {
+      throw GroupKinds.isWorkGroup(name); // The log would refuse too, but only after a rebalance.
     }
     if (request.hasJoin() || request.hasSync() || request.hasLeave()) {
       settleSoon(name);

@@ -69,6 +69,13 @@ final class TopicAlterCommand extends ClusterAction<TopicAlterCommand.Output> {
   int partitions;
 
   @Option(
+      names = "--allow-reorder",
+      description =
+          "Adds partitions although an ordered work group has the topic. Its workers may then"
+              + " process events of one key at the same time, and out of order.")
+  boolean allowReorder;
+
+  @Option(
       names = "--replicas",
       paramLabel = "N",
       description =
@@ -112,7 +119,8 @@ final class TopicAlterCommand extends ClusterAction<TopicAlterCommand.Output> {
             .withPartitions(partitions)
             .withReplicationFactor(replicas)
             .withValidateOnly(dryRun)
-            .withSkipBackup(backup.skip);
+            .withSkipBackup(backup.skip)
+            .withAllowReorder(allowReorder);
     TopicDescription before = client.admin().describeTopic(name);
     if (partitions > before.partitionCount() && !yes && !dryRun) {
       client.admin().alterTopic(change.withValidateOnly(true));

@@ -27,6 +27,7 @@ import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.StartFrom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -185,7 +186,23 @@ public record LeaderOffsetCalls(Router router, Time time) {
         request.getLinearizable()
             ? partition.end()
             : CompletableFuture.completedFuture(partition.highWatermark());
-    return context.compute(end, at -> snapshot(partition, request, at));
+    return context.compute(
+        end,
+        at ->
+            request.getOrderedWorkGroups()
+                ? orderedWorkGroups(partition)
+                : snapshot(partition, request, at));
+  }
+
+  private static OffsetSnapshot orderedWorkGroups(Partition partition) {
+    OffsetSnapshot.Builder snapshot = OffsetSnapshot.newBuilder();
+    for (Map.Entry<String, OffsetState> one : partition.committedOffsets().all().entrySet()) {
+      OffsetState row = one.getValue();
+      if (row.hasWork() && !row.getWork().getUnordered() && !row.getNoOffset()) {
+        snapshot.putOrderedWorkGroups(one.getKey(), row.getGeneration());
+      }
+    }
+    return snapshot.build();
   }
 
   private OffsetSnapshot snapshot(Partition partition, ReadOffsetsRequest request, long end) {

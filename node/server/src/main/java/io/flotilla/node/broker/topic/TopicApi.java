@@ -2,6 +2,7 @@ package io.flotilla.node.broker.topic;
 
 import com.google.common.collect.Comparators;
 import io.flotilla.node.broker.access.Admission;
+import io.flotilla.node.broker.group.OrderedWork;
 import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.broker.request.PageToken;
 import io.flotilla.node.broker.request.RequestContext;
@@ -69,9 +70,15 @@ public final class TopicApi {
   private final TopicCalls topics;
   private final TopicsOnDemand onDemand;
   private final ReplicaCollector collector;
+  private final OrderedWork orderedWork;
 
   public TopicApi(
-      TopicCalls topics, TopicsOnDemand onDemand, PageToken pages, SelfDescription self) {
+      TopicCalls topics,
+      TopicsOnDemand onDemand,
+      PageToken pages,
+      SelfDescription self,
+      OrderedWork orderedWork) {
+    this.orderedWork = orderedWork;
     this.topics = topics;
     this.onDemand = onDemand;
     this.pages = pages;
@@ -99,7 +106,19 @@ public final class TopicApi {
         request,
         context ->
             current(request.getTopic(), request.getTopicId(), 0, context)
-                .thenCompose(topic -> alter(topic, request, context)));
+                .thenCompose(topic -> alterInOrder(topic, request, context)));
+  }
+
+  /** The node that the caller asked checks, since only it knows which groups it may name. */
+  private CompletableFuture<AlterTopicResponse> alterInOrder(
+      TopicInfo topic, AlterTopicRequest request, RequestContext context) {
+    boolean checks = request.getPartitions() > topic.partitionCount() && orderedWork.isPossible();
+    AlterTopicRequest checked = request.toBuilder().setAllowReorder(checks).build();
+    return checks && !request.getAllowReorder()
+        ? orderedWork
+            .requireNone(topic, context)
+            .thenCompose(none -> alter(topic, checked, context))
+        : alter(topic, checked, context);
   }
 
   private CompletableFuture<AlterTopicResponse> alter(

@@ -81,6 +81,7 @@ nav:
       - operating/quotas.md
       - operating/sizing.md
       - operating/performance.md
+      - operating/work-groups.md
       - operating/troubleshooting.md
       - operating/alerts.md
   - Reference:

@@ -96,6 +96,28 @@ groups:
           description: "Its oldest event that is not committed has waited for {{ $value | humanizeDuration }}."
           runbook_url: docs/operating/alerts.md#flotillagrouplagging
 
+      - alert: FlotillaEventsParked
+        expr: sum by (job, group) (flotilla_work_parked_events) > 0
+        for: 5m
+        labels: {severity: warn}
+        annotations:
+          summary: Work group {{ $labels.group }} of {{ $labels.job }} has parked events.
+          description: "Events that wait for an operator or for the dead-letter topic: {{ $value }}."
+          runbook_url: docs/operating/alerts.md#flotillaeventsparked
+
+      - alert: FlotillaEventsExpiring
+        # The total moves between nodes with the leaders, so increase() would count it again.
+        expr: >-
+          max by (job, group) (flotilla_work_retention_used_ratio) > 0.8
+          or sum by (job, group) (flotilla_work_expired_events)
+          > max_over_time((sum by (job, group) (flotilla_work_expired_events))[1h:1m] offset 1h)
+        for: 5m
+        labels: {severity: warn}
+        annotations:
+          summary: Retention removes open events of work group {{ $labels.group }} of {{ $labels.job }}.
+          description: "An open event has used 80 % of its retention time, or some were removed in the last hour."
+          runbook_url: docs/operating/alerts.md#flotillaeventsexpiring
+
       - alert: FlotillaBackupBehind
         # Only the metadata leader reports a lag above 0. Without a leader, nothing is backed up.
         expr: >-

@@ -62,7 +62,7 @@ export interface TopicRow {
   restore: string;
 }
 
-export type Standing = 'NO_MEMBERS' | 'STUCK' | 'UNKNOWN' | 'FALLING_BEHIND' | 'CATCHING_UP' | 'UP_TO_DATE';
+export type Standing = 'NO_MEMBERS' | 'STUCK' | 'UNKNOWN' | 'FALLING_BEHIND' | 'FAILING' | 'PARKED' | 'CATCHING_UP' | 'UP_TO_DATE';
 
 export interface GroupRow {
   name: string;
@@ -193,6 +193,27 @@ export interface GroupPartitionRow {
   consumed: number | null;
   oldestMs: number | null;
   problem: string | null;
+  leased: number;
+  failing: number;
+  parked: number;
+}
+
+export interface FailingRow {
+  topic: string;
+  topicId: string;
+  partition: number;
+  offset: string;
+  key: string | null;
+  state: 'WAITING' | 'LEASED' | 'PARKED' | 'DEAD_LETTERING' | 'UNKNOWN';
+  attempts: number;
+  nextMs: number | null;
+  reason: string;
+  deadLetterError: string;
+}
+
+export interface FailingPage {
+  rows: FailingRow[];
+  more: boolean;
 }
 
 export interface MemberRow {
@@ -208,6 +229,10 @@ export interface MemberRow {
 
 export interface GroupPage {
   name: string;
+  kind: 'CONSUMER' | 'WORK' | 'UNORDERED_WORK';
+  mayRead: boolean;
+  /** Null for a consumer group. */
+  work: { failing: number; parked: number; deadLettered: number; skipped: number; expired: number } | null;
   generation: string;
   assignor: string;
   coordinator: number;

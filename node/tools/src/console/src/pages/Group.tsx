@@ -12,6 +12,7 @@ import { GroupState, Status } from '../ui/Status';
 import { Table, type Column } from '../ui/Table';
 import { Waiting } from '../ui/Waiting';
 import { Zone } from '../ui/Zone';
+import { Failing } from './Failing';
 
 export function Group({ name }: { name: string }) {
   const state = usePage<GroupPage>('group', { name, page: query.value.get('page') ?? '' });
@@ -28,6 +29,11 @@ export function Group({ name }: { name: string }) {
 /** A chart with fewer points is not useful. */
 const POINTS_MIN = 4;
 
+function members({ kind, memberCount, generation, assignor }: GroupPage) {
+  if (kind === 'CONSUMER') return `${plural(memberCount, 'member')}, generation ${generation}, assignor ${assignor}`;
+  return `${kind === 'WORK' ? 'work group' : 'unordered work group'} with ${plural(memberCount, 'worker')}`;
+}
+
 function Whole({ page }: { page: GroupPage }) {
   const open = useSignal<'' | 'reset' | 'delete'>('');
   return (
@@ -36,7 +42,7 @@ function Whole({ page }: { page: GroupPage }) {
         <div class="title">
           <h1>{page.sentence}</h1>
           <p>
-            <GroupState group={page} /> · {plural(page.memberCount, 'member')}, generation {page.generation}, assignor {page.assignor}
+            <GroupState group={page} /> · {members(page)}
             {page.coordinator ? `, coordinated by node ${page.coordinator}` : ', no coordinator'} · processes{' '}
             {rate(page.consumed)} of {rate(page.published)} published
           </p>
@@ -68,10 +74,11 @@ function Whole({ page }: { page: GroupPage }) {
           show={(value) => duration(value * 1_000)}
         />
       )}
+      <Failing group={page} />
       <h2>Partitions</h2>
       <Table
         label="Partitions of the group"
-        columns={PARTITIONS}
+        columns={page.work ? WORK_PARTITIONS : PARTITIONS}
         rows={page.partitions.rows}
         rowKey={(row) => `${row.topic}/${row.partition}`}
         empty="It has no partitions and has committed nothing."
@@ -80,7 +87,7 @@ function Whole({ page }: { page: GroupPage }) {
       <h2>Members</h2>
       <Table
         label="Members"
-        columns={MEMBERS}
+        columns={page.work ? WORKERS : MEMBERS}
         rows={page.members}
         rowKey={(member) => member.id}
         empty="No members. Its offsets can be reset now."
@@ -111,15 +118,17 @@ function oldest({ topic, partition, committed, oldestMs }: GroupPartitionRow) {
   return <a href={link}>{ago(oldestMs)}</a>;
 }
 
+const PARTITION: Column<GroupPartitionRow> = {
+  head: 'Partition',
+  cell: ({ topic, partition }) => (
+    <a href={href(['topics', topic], { partition })}>
+      {topic}-{partition}
+    </a>
+  ),
+};
+
 const PARTITIONS: Column<GroupPartitionRow>[] = [
-  {
-    head: 'Partition',
-    cell: ({ topic, partition }) => (
-      <a href={href(['topics', topic], { partition })}>
-        {topic}-{partition}
-      </a>
-    ),
-  },
+  PARTITION,
   { head: 'Owner', cell: ({ name, member }) => name || member || <span class="muted">nobody</span> },
   { head: 'Committed', right: true, cell: ({ committed }) => (committed === null ? '-' : number(committed)) },
   { head: 'End', right: true, cell: ({ end }) => (end === null ? '-' : number(end)) },
@@ -131,6 +140,15 @@ const PARTITIONS: Column<GroupPartitionRow>[] = [
   },
   { head: 'Processing rate', right: true, cell: ({ consumed }) => (consumed === null ? '-' : rate(consumed)) },
   { head: 'Oldest waiting', right: true, cell: oldest },
+];
+
+const WORK_PARTITIONS: Column<GroupPartitionRow>[] = [
+  PARTITION,
+  { head: 'Open', right: true, cell: ({ lagEvents }) => (lagEvents === null ? '-' : short(lagEvents)) },
+  { head: 'Leased', right: true, cell: ({ leased }) => number(leased) },
+  { head: 'Failing', right: true, cell: ({ failing }) => number(failing) },
+  { head: 'Parked', right: true, cell: ({ parked }) => number(parked) },
+  ...PARTITIONS.filter(({ head }) => head === 'Behind' || head === 'Processing rate'),
 ];
 
 const MEMBERS: Column<MemberRow>[] = [
@@ -145,3 +163,6 @@ const MEMBERS: Column<MemberRow>[] = [
   { head: 'Events behind', right: true, cell: ({ lagEvents }) => short(lagEvents) },
   { head: 'Since', cell: ({ joinedMs }) => when(joinedMs) },
 ];
+
+/** Workers own no partitions. */
+const WORKERS = MEMBERS.filter(({ head }) => head !== 'Partitions' && head !== 'Events behind');

@@ -112,6 +112,7 @@ class HelpExamplesTest {
         done("publish", "orders", "--value", "for the worker");
         done("subscribe", "orders", "-g", "billing", "--instance-id", "worker-1", "--max", "1");
       }
+      ParkedExample.prepare(words, cluster.servers());
       String typed = words.get(0).equals("group") ? "billing\n" : "orders\n";
       Run run = run(example.inputOr(typed), placed(example.shortened()).words());
       if (removes && words.contains("--dry-run")) {
@@ -324,6 +325,7 @@ class HelpExamplesTest {
         .with("localhost:9105", cluster.servers())
         .with("events.ndjson.zst", folder.resolve("events.ndjson.zst").toString())
         .with("120000", "1") // An existing offset.
+        .with("2@17", "0@0")
         .with("orders-2", "orders-0");
   }
 

@@ -77,6 +77,29 @@ class AlertRulesTest {
             + one.formatted("0x30", "0x30", ""));
   }
 
+  @Test
+  void openEventsAlertBeforeAndAfterRetentionRemovesThemButNotWhenALeaderMoves()
+      throws IOException {
+    String one =
+        """
+          - interval: 1m
+            input_series:
+              - {series: 'flotilla_work_retention_used_ratio{job="f", group="g"}', values: '%s'}
+              - {series: 'flotilla_work_expired_events{job="f", group="g", n="1"}', values: '%s'}
+              - {series: 'flotilla_work_expired_events{job="f", group="g", n="2"}', values: '%s'}
+            promql_expr_test:
+              - expr: count(ALERTS{alertstate="firing", alertname="FlotillaEventsExpiring"})
+                eval_time: 150m
+                exp_samples: [%s]
+        """;
+    String fires = "{labels: '{}', value: 1}";
+    evaluate(
+        one.formatted("0.9x160", "0x160", "0x160", fires)
+            + one.formatted("0x160", "0x130 3x30", "0x160", fires)
+            + one.formatted("0.5x160", "0x20 3x140", "0x160", "") // Long ago.
+            + one.formatted("0.5x160", "3x130 0x30", "0x132 3x30", ""));
+  }
+
   private void evaluate(String tests) throws IOException {
     Tools.assume("Prometheus", "promtool --version");
     Path test = folder.resolve("test.yaml");

@@ -6,6 +6,9 @@ import io.flotilla.client.GroupConsumer;
 import io.flotilla.client.GroupOptions;
 import io.flotilla.client.Producer;
 import io.flotilla.client.StartPosition;
+import io.flotilla.client.WorkOptions;
+import io.flotilla.client.Worker;
+import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.Position;
@@ -20,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** Generates activity on a cluster, so that there is something to measure. Stateless. */
 final class UsedCluster {
@@ -29,7 +33,7 @@ final class UsedCluster {
 
   /**
    * A topic of three partitions, events by call and by stream, a reader, a group that reads and
-   * leaves.
+   * leaves, and a work group that has caught up.
    */
   static void use(TestCluster cluster, String topic) {
     cluster.createTopic(topic, 3);
@@ -48,6 +52,22 @@ final class UsedCluster {
       producer.publish(topic, io.flotilla.client.Event.of("key", "value")).join();
       consumer.poll(Duration.ofSeconds(5));
       consumer.commit();
+      work(client, topic + "-workers", topic);
+    }
+  }
+
+  private static void work(FlotillaClient client, String group, String topic) {
+    try (Worker worker = client.worker(WorkOptions.of(group, topic).concurrency(50))) {
+      var unused = CompletableFuture.runAsync(() -> worker.run(event -> {}));
+      Await.until(
+          "the workers have caught up",
+          Duration.ofSeconds(60),
+          () ->
+              !client.admin().listGroups(group).isEmpty()
+                  && client.admin().describeGroup(group).partitions().stream()
+                          .filter(one -> one.progress() != null && one.progress().lagEvents() == 0)
+                          .count()
+                      == 3);
     }
   }
 

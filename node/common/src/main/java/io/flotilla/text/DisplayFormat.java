@@ -1,6 +1,10 @@
 package io.flotilla.text;
 
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.Locale;
 
 /** Formats numbers, times, addresses and untrusted text for display. Stateless. */
@@ -69,6 +73,18 @@ public final class DisplayFormat {
       return Math.round(time.toMinutes() / 60.0) + " h";
     }
     return count(Math.round(time.toHours() / 24.0)) + " days";
+  }
+
+  /**
+   * The bytes as text, or as {@code 0x} and hex if they are not UTF-8. Not yet {@link #printable}.
+   *
+   * @param whole false if they were cut, possibly within a character
+   */
+  public static String textOrHex(byte[] bytes, boolean whole) {
+    CharBuffer text = CharBuffer.allocate(bytes.length);
+    return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes), text, whole).isError()
+        ? "0x" + HexFormat.of().formatHex(bytes)
+        : text.flip().toString();
   }
 
   /** Quotes a word for a suggested command, unless a shell takes it as it is. */

@@ -8,6 +8,7 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.console.monitor.ClusterMonitor;
 import io.flotilla.console.monitor.ClusterView;
+import io.flotilla.console.page.FailingPage;
 import io.flotilla.console.page.Pages;
 import io.flotilla.console.page.ServingNode;
 import io.flotilla.console.page.UsersPage;
@@ -257,9 +258,11 @@ public final class Console implements HttpHandler, AutoCloseable {
     response.put("sample", sample.number());
     response.put(
         "page",
-        name.equals("users")
-            ? UsersPage.of(visitor.session().client.get().access(), params)
-            : new Pages(new ClusterView(monitor, visitor.rights())).page(name, params));
+        switch (name) {
+          case "users" -> UsersPage.of(visitor.session().client.get().access(), params);
+          case "failing" -> FailingPage.of(visitor.session().client.get().admin(), params);
+          default -> new Pages(new ClusterView(monitor, visitor.rights())).page(name, params);
+        });
     Responses.send(exchange, response);
   }
 

@@ -79,8 +79,18 @@ public enum Check {
   GROUP_LAGGING(
       "GroupLagging",
       true,
-      "flotilla group describe GROUP: start members, up to one per partition;"
-          + " restart members that hang"),
+      "flotilla group describe GROUP: start members (up to one per partition, or any number of"
+          + " workers); restart members that hang"),
+  EVENTS_PARKED(
+      "EventsParked",
+      true,
+      "flotilla group failing GROUP says why: fix the cause, then flotilla group retry;"
+          + " or flotilla group skip"),
+  EVENTS_EXPIRING(
+      "EventsExpiring",
+      true,
+      "start workers, and retry or skip parked events; or keep events for longer:"
+          + " flotilla topic alter"),
   BACKUP_BEHIND(
       "BackupBehind",
       true,

@@ -42,6 +42,7 @@ public final class Checks {
     findings.add(NodeChecks.security(cluster));
     findings.add(KafkaCheck.addresses(cluster, evidence.nodes()));
     findings.add(GroupCheck.lagging(evidence));
+    findings.addAll(WorkChecks.all(evidence, cluster.clock()));
     findings.addAll(BackupChecks.all(evidence.backup(), cluster));
     return findings;
   }

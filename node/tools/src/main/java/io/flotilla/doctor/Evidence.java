@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param groupsLeft the number of consumer groups that were not queried or could not be described
  * @param groupsProblem why the groups could not be listed; null: no error
  * @param backup the backup and the restores
+ * @param work more about the work groups
  */
 public record Evidence(
     Map<String, @Nullable String> servers,
@@ -29,7 +30,8 @@ public record Evidence(
     List<GroupDescription> groups,
     int groupsLeft,
     @Nullable String groupsProblem,
-    BackupEvidence backup) {
+    BackupEvidence backup,
+    WorkEvidence work) {
 
   public Evidence {
     groups = List.copyOf(groups);

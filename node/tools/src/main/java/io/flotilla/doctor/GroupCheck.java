@@ -108,6 +108,7 @@ public final class GroupCheck {
       if (progress != null
           && progress.lag().compareTo(most) > 0
           && (hasNoMembers(group) || progress.catchUp() == null)
+          && (hasNoMembers(group) || !PartitionLag.allAreLeased(partition.work(), progress))
           && (worst == null || progress.lag().compareTo(worst.progress().lag()) > 0)) {
         worst = new Worst(partition, progress);
       }

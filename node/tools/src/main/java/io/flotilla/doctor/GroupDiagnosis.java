@@ -1,6 +1,7 @@
 package io.flotilla.doctor;
 
 import io.flotilla.client.GroupDescription;
+import io.flotilla.client.GroupDescription.Kind;
 import io.flotilla.client.GroupDescription.State;
 import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupPartitionDescription;
@@ -26,6 +27,8 @@ public final class GroupDiagnosis {
     STUCK,
     UNKNOWN,
     FALLING_BEHIND,
+    FAILING,
+    PARKED,
     CATCHING_UP,
     UP_TO_DATE
   }
@@ -72,6 +75,11 @@ public final class GroupDiagnosis {
             .filter(lag -> lag.status().isWrong())
             .collect(
                 Collectors.groupingBy(PartitionLag::status, TreeMap::new, Collectors.toList()));
+    // Another problem of a partition must not hide its parked events.
+    List<PartitionLag> parked = lags.stream().filter(lag -> lag.work().parked() > 0).toList();
+    if (!parked.isEmpty()) {
+      wrong.put(LagStatus.PARKED, parked);
+    }
     return wrong.entrySet().stream().map(each -> problem(each.getKey(), each.getValue())).toList();
   }
 
@@ -89,7 +97,9 @@ public final class GroupDiagnosis {
     return switch (lag.status()) {
       case UNKNOWN -> Standing.UNKNOWN;
       case NO_MEMBERS -> Standing.NO_MEMBERS;
-      case NOT_COMMITTING, OWNER_LOST -> Standing.STUCK;
+      case NOT_COMMITTING, OWNER_LOST, OBSTRUCTED -> Standing.STUCK;
+      case FAILING -> Standing.FAILING;
+      case PARKED -> Standing.PARKED;
       case NO_OWNER -> lag.lag().compareTo(PartitionLag.WAITING_MIN) < 0 ? moving : Standing.STUCK;
       case FALLING_BEHIND, EVENTS_DELETED -> Standing.FALLING_BEHIND;
       case CATCHING_UP, NEVER_COMMITTED, KEEPING_UP, CAUGHT_UP -> moving;
@@ -119,7 +129,8 @@ public final class GroupDiagnosis {
 
   private Problem problem(LagStatus status, List<PartitionLag> all) {
     PartitionLag worst = all.get(0);
-    return new Problem(status, names(all) + ": " + because(status, worst, all), hint(worst));
+    return new Problem(
+        status, names(all) + ": " + because(status, worst, all), hint(status, worst));
   }
 
   private static String names(List<PartitionLag> all) {
@@ -150,6 +161,15 @@ public final class GroupDiagnosis {
                   : "no member subscribes to this topic; ")
               + waiting;
       case FALLING_BEHIND -> falling(all) + "; " + waiting;
+      case OBSTRUCTED ->
+          "no further events are read: " + DisplayFormat.printable(worst.work().obstacle());
+      case FAILING ->
+          WorkText.eventsAre(
+                  all.stream().mapToLong(lag -> lag.work().failing() - lag.work().parked()).sum())
+              + " retried after a failure; "
+              + waiting;
+      case PARKED ->
+          WorkText.eventsAre(all.stream().mapToLong(lag -> lag.work().parked()).sum()) + " parked";
       case EVENTS_DELETED -> deleted(worst);
       case CATCHING_UP, NEVER_COMMITTED, KEEPING_UP, CAUGHT_UP -> waiting;
     };
@@ -190,17 +210,38 @@ public final class GroupDiagnosis {
         + " is the first retained one";
   }
 
-  private String hint(PartitionLag lag) {
+  private String faster() {
+    if (group.isWork()) {
+      return "start more workers, or raise their concurrency"
+          + (group.kind() == Kind.WORK ? "; the events of one key run one at a time" : "");
+    }
+    return group.members().size() < group.partitions().size()
+        ? "start more members: the group has "
+            + group.members().size()
+            + " for "
+            + DisplayFormat.count(group.partitions().size(), "partition")
+        : "make processing faster: each partition already has its own member";
+  }
+
+  private String hint(LagStatus status, PartitionLag lag) {
     String topic = lag.now().partition().topic();
-    return switch (lag.status()) {
+    String name = DisplayFormat.shellWord(group.name());
+    return switch (status) {
       case UNKNOWN -> "flotilla explain partition " + lag.name();
+      case OBSTRUCTED ->
+          "at a limit, retry or skip failing events: flotilla group failing "
+              + name
+              + "; otherwise: flotilla explain partition "
+              + lag.name();
+      case FAILING -> "see why: flotilla group failing " + name;
+      case PARKED -> "fix the cause, then: flotilla group retry " + name + " --all-parked";
       case NO_MEMBERS ->
-          "start a member, such as: flotilla subscribe "
-              + topic
-              + " --group "
-              + DisplayFormat.shellWord(group.name())
+          (group.isWork()
+                  ? "start a worker, such as: flotilla work %s --group %s%s -- COMMAND"
+                      .formatted(topic, name, group.kind() == Kind.WORK ? "" : " --unordered")
+                  : "start a member, such as: flotilla subscribe " + topic + " --group " + name)
               + "; or delete the group: flotilla group delete "
-              + DisplayFormat.shellWord(group.name());
+              + name;
       case OWNER_LOST ->
           "wait for its session timeout of "
               + DisplayFormat.span(Objects.requireNonNull(lag.owner()).sessionTimeout())
@@ -208,20 +249,14 @@ public final class GroupDiagnosis {
       case NOT_COMMITTING ->
           "look at that member: its processing hangs, or it never commits; restart it, or:"
               + " flotilla group remove-member "
-              + DisplayFormat.shellWord(group.name())
+              + name
               + " MEMBER";
       case NO_OWNER ->
           group.state() == State.REBALANCING
               ? "wait: members release partitions within seconds; if not: flotilla group describe "
-                  + DisplayFormat.shellWord(group.name())
+                  + name
               : "start a member that subscribes to " + topic;
-      case FALLING_BEHIND ->
-          group.members().size() < group.partitions().size()
-              ? "start more members: the group has "
-                  + group.members().size()
-                  + " for "
-                  + DisplayFormat.count(group.partitions().size(), "partition")
-              : "make processing faster: each partition already has its own member";
+      case FALLING_BEHIND -> faster();
       case EVENTS_DELETED ->
           "keep events for longer: flotilla topic alter "
               + topic

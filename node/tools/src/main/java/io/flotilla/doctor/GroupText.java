@@ -4,6 +4,7 @@ import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupDescription.State;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
+import io.flotilla.client.WorkCounts;
 import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
 import java.util.Comparator;
@@ -27,6 +28,9 @@ public final class GroupText {
 
   /** The assignment strategy. Under Kafka's classic protocol the members choose it, if any. */
   public static String assignor(GroupDescription group) {
+    if (group.isWork()) {
+      return "none";
+    }
     String chosen = group.kafkaAssignor().isEmpty() ? "none" : group.kafkaAssignor();
     return group.kafkaProtocol().equals("classic") ? chosen : word(group.assignor());
   }
@@ -36,7 +40,16 @@ public final class GroupText {
     List<GroupPartitionDescription> known =
         group.partitions().stream().filter(each -> each.progress() != null).toList();
     StringBuilder text = new StringBuilder(group.name()).append(' ');
-    text.append(GroupCheck.hasNoMembers(group) ? memberless(known) : lag(known));
+    List<GroupPartitionDescription> moving = known.stream().filter(GroupText::moves).toList();
+    long parked = WorkText.sum(group, WorkCounts::parked);
+    if (GroupCheck.hasNoMembers(group)) {
+      text.append(memberless(moving));
+    } else {
+      text.append(parked > 0 && events(moving) == 0 ? "waits for an operator" : lag(moving));
+    }
+    if (parked > 0) {
+      text.append("; ").append(WorkText.eventsAre(parked)).append(" parked");
+    }
     int unknown = group.partitions().size() - known.size();
     if (unknown > 0) {
       text.append("; ")
@@ -44,6 +57,12 @@ public final class GroupText {
           .append(" with unknown lag");
     }
     return text.append(group.state() == State.REBALANCING ? "; rebalancing" : "").toString();
+  }
+
+  /** False if only parked keys have open events there. */
+  private static boolean moves(GroupPartitionDescription one) {
+    WorkCounts work = one.work();
+    return work == null || work.parked() == 0 || progress(one).oldestUnprocessed() != null;
   }
 
   private static String memberless(List<GroupPartitionDescription> known) {
@@ -73,7 +92,7 @@ public final class GroupText {
   }
 
   private static String trend(List<GroupPartitionDescription> known) {
-    if (known.stream().map(GroupText::progress).allMatch(PartitionLag::isSmall)) {
+    if (known.stream().allMatch(each -> PartitionLag.isSmall(each, progress(each)))) {
       return ""; // The rates of a group that keeps up differ only by chance.
     }
     List<GroupPartitionDescription> falling =

@@ -7,12 +7,15 @@ import java.util.Locale;
  */
 public enum LagStatus {
   UNKNOWN("GroupLagUnknown"),
+  OBSTRUCTED("WorkObstructed"),
   NO_MEMBERS("GroupWithoutMembers"),
   OWNER_LOST("OwnerLost"),
   NOT_COMMITTING("OwnerNotCommitting"),
   NO_OWNER("PartitionWithoutOwner"),
+  FAILING("EventsFailing"),
   FALLING_BEHIND("GroupLagging"),
   EVENTS_DELETED("EventsDeleted"),
+  PARKED("EventsParked"),
   CATCHING_UP(""),
   NEVER_COMMITTED(""),
   KEEPING_UP(""),

@@ -4,6 +4,7 @@ import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
+import io.flotilla.client.WorkCounts;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +35,8 @@ public record PartitionLag(
 
   private static final int IN_FLIGHT_SECONDS = 2;
 
+  private static final WorkCounts NO_WORK = new WorkCounts(0, 0, 0, 0, 0, 0, 0, null, "");
+
   /**
    * @param before the same partition in the first sample; null if there was only one sample
    * @param apart the time between the samples
@@ -56,10 +59,14 @@ public record PartitionLag(
     }
     Double growth = growth(progress, before == null ? null : before.progress(), apart);
     Duration catchUp = catchUp(progress, growth);
-    LagStatus status =
-        now.committedOffset() == null && owner != null
-            ? uncommitted(progress, before == null ? null : before.progress(), owner, time)
-            : status(group, now, progress, owner, catchUp);
+    LagStatus status;
+    if (group.isWork()) {
+      status = ofWork(group, now.work(), progress, catchUp);
+    } else if (now.committedOffset() == null && owner != null) {
+      status = uncommitted(progress, before == null ? null : before.progress(), owner, time);
+    } else {
+      status = status(group, now, progress, owner, catchUp);
+    }
     return new PartitionLag(
         status, now, owner, growth, status == LagStatus.CATCHING_UP ? catchUp : null);
   }
@@ -128,15 +135,59 @@ public record PartitionLag(
     return catchUp == null ? LagStatus.FALLING_BEHIND : LagStatus.CATCHING_UP;
   }
 
+  /**
+   * Workers own no partitions, and the lag in time leaves out parked keys.
+   *
+   * @param counts null in a partition that no worker has reached yet
+   */
+  private static LagStatus ofWork(
+      GroupDescription group,
+      @Nullable WorkCounts counts,
+      Progress progress,
+      @Nullable Duration catchUp) {
+    WorkCounts work = counts == null ? NO_WORK : counts;
+    if (progress.lagEvents() == 0) {
+      return LagStatus.CAUGHT_UP;
+    }
+    if (!work.obstacle().isEmpty()) {
+      return LagStatus.OBSTRUCTED;
+    }
+    if (work.parked() > 0 && progress.oldestUnprocessed() == null) {
+      return LagStatus.PARKED;
+    }
+    if (GroupCheck.hasNoMembers(group)) {
+      return LagStatus.NO_MEMBERS;
+    }
+    boolean waits = progress.lag().compareTo(WAITING_MIN) >= 0 && !allAreLeased(work, progress);
+    if (waits && catchUp == null) {
+      return work.failing() > work.parked() ? LagStatus.FAILING : LagStatus.FALLING_BEHIND;
+    }
+    if (work.parked() > 0) {
+      return LagStatus.PARKED;
+    }
+    return waits ? LagStatus.CATCHING_UP : LagStatus.KEEPING_UP;
+  }
+
+  /** Whether no event waits for a worker. Long jobs are old, but the group is not behind. */
+  static boolean allAreLeased(@Nullable WorkCounts work, Progress progress) {
+    return work != null && progress.lagEvents() <= (long) work.leased() + work.parked();
+  }
+
+  WorkCounts work() {
+    WorkCounts work = now.work();
+    return work == null ? NO_WORK : work;
+  }
+
   /** Whether the lag is only that of events in flight: young, and quickly processed. */
   boolean isSmall() {
     Progress progress = now.progress();
-    return progress != null && isSmall(progress);
+    return progress != null && isSmall(now, progress);
   }
 
-  static boolean isSmall(Progress progress) {
+  static boolean isSmall(GroupPartitionDescription one, Progress progress) {
     double inFlight = Math.max(IN_FLIGHT_EVENTS, progress.consumedPerSecond() * IN_FLIGHT_SECONDS);
-    return progress.lag().compareTo(WAITING_MIN) < 0 && progress.lagEvents() <= inFlight;
+    return allAreLeased(one.work(), progress)
+        || (progress.lag().compareTo(WAITING_MIN) < 0 && progress.lagEvents() <= inFlight);
   }
 
   long lagEvents() {

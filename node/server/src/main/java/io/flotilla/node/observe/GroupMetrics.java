@@ -29,14 +29,14 @@ final class GroupMetrics {
               + " leads. Sum over all nodes for the group's total. A topic that no member reads"
               + " stops counting after a minute. If the group has no members, all its topics"
               + " count. Partitions that appear meanwhile are reported by the node that"
-              + " coordinates it.",
+              + " coordinates it. For a work group: its open events.",
           "group");
   private static final Metric LAG_SECONDS =
       Metric.gauge(
           "flotilla_group_lag_seconds",
           "Age of the oldest event that the consumer group has not committed, in the partitions"
               + " that this node leads; 0 when all are committed. Take the maximum over all"
-              + " nodes.",
+              + " nodes. A work group's parked keys are left out.",
           "group");
   private static final Metric MEMBERS =
       Metric.gauge(

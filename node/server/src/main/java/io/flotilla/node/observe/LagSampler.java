@@ -1,5 +1,6 @@
 package io.flotilla.node.observe;
 
+import io.flotilla.node.core.log.WorkRows;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Lag;
 import io.flotilla.node.model.PartitionId;
@@ -11,6 +12,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.IntToLongFunction;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,24 +29,38 @@ final class LagSampler {
   private static final long REST_NANOS_MIN = Duration.ofSeconds(1).toNanos();
   private static final int REST_TIMES = 20;
   private static final int READS_MAX = 1_000;
+  private static final Waiting UNKNOWN = new Waiting(0, 0);
 
-  private record Key(PartitionId partition, String group) {}
+  /**
+   * @param unparked whether it is about the oldest event of a work group whose key is not parked
+   */
+  private record Key(PartitionId partition, String group, boolean unparked) {}
 
-  private record Oldest(long offset, Waiting waiting) {}
+  /**
+   * @param stamp changes whenever the event may have changed
+   */
+  private record Oldest(long stamp, Waiting waiting) {}
 
   private final Supplier<Collection<Partition>> partitions;
   private final Supplier<Map<String, Lag>> unclaimed;
+  private final IntToLongFunction retentionMs;
   private final Time time;
   private Map<Key, Oldest> oldest = new HashMap<>();
   private Map<String, Lag> lags = Map.of();
+  private Map<String, WorkSample> work = Map.of();
   private long nextSample;
   private int reads;
 
   /**
    * @param unclaimed the lag that no partition's leader knows of; it is added
+   * @param retentionMs the retention time of a topic, by its id; negative = none
    */
   LagSampler(
-      Supplier<Collection<Partition>> partitions, Supplier<Map<String, Lag>> unclaimed, Time time) {
+      Supplier<Collection<Partition>> partitions,
+      Supplier<Map<String, Lag>> unclaimed,
+      IntToLongFunction retentionMs,
+      Time time) {
+    this.retentionMs = retentionMs;
     this.unclaimed = unclaimed;
     this.partitions = partitions;
     this.time = time;
@@ -53,17 +69,28 @@ final class LagSampler {
 
   /** The lag of each consumer group. */
   Map<String, Lag> lags() {
+    sampleIfDue();
+    return lags;
+  }
+
+  /** The events of each work group. */
+  Map<String, WorkSample> work() {
+    sampleIfDue();
+    return work;
+  }
+
+  private void sampleIfDue() {
     long begin = time.nanos();
     if (begin - nextSample >= 0) {
       sample();
       long end = time.nanos();
       nextSample = end + Math.max(REST_NANOS_MIN, REST_TIMES * (end - begin));
     }
-    return lags;
   }
 
   private void sample() {
     Map<String, Lag> sums = new HashMap<>(unclaimed.get());
+    Map<String, WorkSample> counts = new HashMap<>();
     Map<Key, Oldest> known = new HashMap<>();
     reads = 0;
     for (Partition partition : partitions.get()) {
@@ -72,16 +99,23 @@ final class LagSampler {
         for (Map.Entry<String, OffsetState> committed :
             partition.committedOffsets().all().entrySet()) {
           String group = committed.getKey();
+          OffsetState row = committed.getValue();
           Lag lag =
-              partition.committedOffsets().isUnread(group) || committed.getValue().getNoOffset()
+              partition.committedOffsets().isUnread(group) || row.getNoOffset()
                   ? Lag.NONE
-                  : lag(partition, group, committed.getValue().getOffset(), known);
+                  : lag(partition, group, row.getOffset(), known);
+          if (row.hasWork()) {
+            WorkSample sample = WorkSample.of(row.getWork(), retentionUsed(partition, lag));
+            counts.merge(group, sample, WorkSample::plus);
+            lag = workLag(partition, group, row, lag.events(), known);
+          }
           sums.merge(group, lag, Lag::plus);
         }
       }
     }
     oldest = known;
     lags = sums;
+    work = counts;
   }
 
   private Lag lag(Partition partition, String group, long committed, Map<Key, Oldest> known) {
@@ -91,26 +125,56 @@ final class LagSampler {
     if (events == 0) {
       return Lag.NONE;
     }
-    Key place = new Key(partition.id(), group);
-    Oldest before = oldest.get(place);
-    boolean moved = before == null || before.offset() != next || before.waiting().appendMs() == 0;
-    Oldest now = moved && reads < READS_MAX ? read(partition, next) : before;
-    if (now == null) {
-      return new Lag(events, 0);
-    }
-    known.put(place, now);
+    Key place = new Key(partition.id(), group, false);
+    Waiting now = waiting(place, next, () -> partition.committedOffsets().waitingFrom(next), known);
     // Compaction may have removed some or all events after the committed offset.
-    long left = Math.max(0, partition.highWatermark() - Math.max(next, now.waiting().offset()));
-    return left == 0 ? Lag.NONE : new Lag(left, now.waiting().appendMs());
+    long left = Math.max(0, partition.highWatermark() - Math.max(next, now.offset()));
+    return left == 0 ? Lag.NONE : new Lag(left, now.appendMs());
   }
 
-  private Oldest read(Partition partition, long offset) {
+  /**
+   * @param retained the events from the first open one on that the log still has
+   */
+  private Lag workLag(
+      Partition partition, String group, OffsetState row, long retained, Map<Key, Oldest> known) {
+    long open = Math.min(retained, partition.highWatermark() - WorkRows.settled(row));
+    if (open <= 0) {
+      return Lag.NONE;
+    }
+    Key place = new Key(partition.id(), group, true);
+    long stamp = row.getWork().getVersion() + partition.logStartOffset(); // Neither ever falls.
+    Supplier<Waiting> read =
+        () ->
+            partition
+                .committedOffsets()
+                .waitingFrom(row.getWork().getProgress().getWaitingOffset());
+    return new Lag(open, waiting(place, stamp, read, known).appendMs());
+  }
+
+  private double retentionUsed(Partition partition, Lag fromFirstOpen) {
+    long retention = retentionMs.applyAsLong(partition.id().topicId());
+    return retention <= 0 ? 0 : fromFirstOpen.seconds(time.unixMs()) * 1e3 / retention;
+  }
+
+  /** Reads the event, unless the last sample has it, or this one has read enough. */
+  private Waiting waiting(Key place, long stamp, Supplier<Waiting> read, Map<Key, Oldest> known) {
+    Oldest before = oldest.get(place);
+    boolean moved = before == null || before.stamp() != stamp || before.waiting().appendMs() == 0;
+    Oldest now = moved && reads < READS_MAX ? new Oldest(stamp, read(place, read)) : before;
+    if (now == null) {
+      return UNKNOWN;
+    }
+    known.put(place, now);
+    return now.waiting();
+  }
+
+  private Waiting read(Key place, Supplier<Waiting> read) {
     reads++;
     try {
-      return new Oldest(offset, partition.committedOffsets().waitingFrom(offset));
+      return read.get();
     } catch (FlotillaException e) {
-      LOG.debug("age of offset {} of partition {} unknown", offset, partition.id(), e);
-      return new Oldest(offset, new Waiting(offset, 0));
+      LOG.debug("age of the oldest event of {} unknown", place, e);
+      return UNKNOWN;
     }
   }
 }

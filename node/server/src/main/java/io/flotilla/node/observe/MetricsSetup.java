@@ -1,6 +1,8 @@
 package io.flotilla.node.observe;
 
 import io.flotilla.node.budget.Budget;
+import io.flotilla.node.config.TopicConfig;
+import io.flotilla.node.core.metadata.SettingRules;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.metrics.Latency;
 import io.flotilla.node.metrics.Metric;
@@ -37,6 +39,7 @@ public final class MetricsSetup implements AutoCloseable {
               RequestMeters.METRICS,
               Budget.METRICS,
               GroupMetrics.METRICS,
+              WorkMetrics.METRICS,
               NodeMetrics.metrics(NodeMetrics.RAFT),
               List.of(SYNC),
               NodeMetrics.metrics(NodeMetrics.STORE),
@@ -60,13 +63,15 @@ public final class MetricsSetup implements AutoCloseable {
     sync = nanos -> syncs.record(nanos, TimeUnit.NANOSECONDS);
     RatisMetrics.listen(listener);
     partitions = new PartitionSeries(of);
-    var unused =
-        new GroupMetrics(
-            meters,
-            of.config().metrics().groupsMax(),
-            new LagSampler(of.partitions()::partitions, of.unclaimedLag()::lags, Time.SYSTEM),
-            of.coordinators()::led,
+    LagSampler lags =
+        new LagSampler(
+            of.partitions()::partitions,
+            of.unclaimedLag()::lags,
+            id -> retentionMs(of, id),
             Time.SYSTEM);
+    int groupsMax = of.config().metrics().groupsMax();
+    WorkMetrics.register(meters, groupsMax, lags);
+    var unused = new GroupMetrics(meters, groupsMax, lags, of.coordinators()::led, Time.SYSTEM);
     meters.beforeRead(
         () ->
             traffic.refresh(
@@ -97,5 +102,17 @@ public final class MetricsSetup implements AutoCloseable {
   public void close() {
     RatisMetrics.forget(listener);
     RatisMetrics.unwatch(sync);
+  }
+
+  /** After how long a topic's events are removed; negative = never because of their age. */
+  private static long retentionMs(MetricSources of, int topicId) {
+    TopicInfo topic = of.images().get().topic(topicId);
+    if (topic == null || !topic.deletes()) {
+      return -1;
+    }
+    TopicConfig config = of.config().topics();
+    var settings =
+        topic.settingsOver(SettingRules.defaults(config.retentionTime(), config.retentionBytes()));
+    return settings.getRetentionPaused() ? -1 : settings.getRetentionMs();
   }
 }

@@ -2,6 +2,7 @@ package io.flotilla.cli.doctor;
 
 import io.flotilla.client.Admin;
 import io.flotilla.client.ClusterDescription;
+import io.flotilla.client.FailingEvent;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.GroupDescription;
@@ -9,10 +10,14 @@ import io.flotilla.client.NodeDescription;
 import io.flotilla.client.NodeDescription.KafkaAddress;
 import io.flotilla.client.ServerAttempt;
 import io.flotilla.client.ServerAttempt.Reached;
+import io.flotilla.client.WorkCounts;
 import io.flotilla.doctor.BackupChecks;
 import io.flotilla.doctor.BackupEvidence;
 import io.flotilla.doctor.Check;
 import io.flotilla.doctor.Evidence;
+import io.flotilla.doctor.WorkChecks;
+import io.flotilla.doctor.WorkEvidence;
+import io.flotilla.doctor.WorkText;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.sampler.BackupSampler;
 import io.flotilla.task.TaskThread;
@@ -24,6 +29,7 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +70,16 @@ final class Examination {
     Map<String, @Nullable String> servers = new LinkedHashMap<>();
     client.servers().forEach(server -> servers.put(server, problem(server)));
     if (!servers.containsValue(null)) {
-      return new Evidence(servers, Map.of(), null, null, List.of(), 0, null, BackupEvidence.NONE);
+      return new Evidence(
+          servers,
+          Map.of(),
+          null,
+          null,
+          List.of(),
+          0,
+          null,
+          BackupEvidence.NONE,
+          WorkEvidence.NONE);
     }
     Admin admin = client.admin();
     ClusterDescription cluster = admin.describeCluster(true);
@@ -84,10 +99,13 @@ final class Examination {
             ? BackupSampler.take(admin, cluster, admin::listTopics)
             : BackupEvidence.NONE;
     try {
-      int left = wanted.contains(Check.GROUP_LAGGING) ? take(admin, groups) : 0;
-      return new Evidence(servers, nodes, cluster, ahead, groups, left, null, backup);
+      boolean ofWork = wanted.stream().anyMatch(WorkChecks.CHECKS::contains);
+      int left = ofWork || wanted.contains(Check.GROUP_LAGGING) ? take(admin, groups) : 0;
+      WorkEvidence work = ofWork ? work(admin, groups) : WorkEvidence.NONE;
+      return new Evidence(servers, nodes, cluster, ahead, groups, left, null, backup, work);
     } catch (FlotillaClientException e) {
-      return new Evidence(servers, nodes, cluster, ahead, groups, 0, e.getMessage(), backup);
+      return new Evidence(
+          servers, nodes, cluster, ahead, groups, 0, e.getMessage(), backup, WorkEvidence.NONE);
     }
   }
 
@@ -132,6 +150,21 @@ final class Examination {
       }
     }
     return briefs.size() - groups.size();
+  }
+
+  private static WorkEvidence work(Admin admin, List<GroupDescription> groups) {
+    if (groups.stream().noneMatch(GroupDescription::isWork)) {
+      return WorkEvidence.NONE;
+    }
+    Map<String, List<FailingEvent>> failing = new HashMap<>();
+    for (GroupDescription group : groups) {
+      // Without a leader, each listing would wait for its timeout.
+      boolean led = group.partitions().stream().allMatch(one -> one.progress() != null);
+      if (led && WorkText.sum(group, WorkCounts::parked) > 0) {
+        failing.put(group.name(), FailingSample.take(admin, group).events());
+      }
+    }
+    return new WorkEvidence(admin.listTopics(), failing);
   }
 
   /** How far the connection to the server got, and the error; null if the server responded. */

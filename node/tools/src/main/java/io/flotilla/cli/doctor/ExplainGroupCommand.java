@@ -25,8 +25,9 @@ public final class ExplainGroupCommand extends ClusterAction<GroupCase> {
   @Parameters(
       paramLabel = "GROUP",
       description =
-          "The consumer group. If it has lag, it is sampled twice, two seconds apart. Exit code"
-              + " 0 if it keeps up or catches up, otherwise 1.")
+          "The consumer group or work group. If it has lag, it is sampled twice, two seconds"
+              + " apart. Exit code 0 if it keeps up or catches up and no event is parked,"
+              + " otherwise 1.")
   String name = "";
 
   @Override
@@ -49,12 +50,14 @@ public final class ExplainGroupCommand extends ClusterAction<GroupCase> {
   private GroupCase diagnose(Admin admin) throws InterruptedException {
     GroupDescription first = admin.describeGroup(name);
     if (!GroupDiagnoser.needsSecondSample(first)) {
-      return new GroupDiagnoser(null, first, Duration.ZERO, Instant.now()).diagnose();
+      return new GroupDiagnoser(null, first, Duration.ZERO, Instant.now())
+          .diagnose(FailingSample.take(admin, first));
     }
     long sampledAt = System.nanoTime();
     TimeUnit.MILLISECONDS.sleep(APART.toMillis());
     GroupDescription second = admin.describeGroup(name);
     Duration apart = Duration.ofNanos(System.nanoTime() - sampledAt);
-    return new GroupDiagnoser(first, second, apart, Instant.now()).diagnose();
+    return new GroupDiagnoser(first, second, apart, Instant.now())
+        .diagnose(FailingSample.take(admin, second));
   }
 }

@@ -6,6 +6,7 @@ import io.flotilla.cli.output.Text;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The output of {@code explain group}. */
@@ -16,6 +17,8 @@ record GroupCase(
     @Doc("Its status, in one sentence.") String message,
     @Doc("The nodes that were queried.") String where,
     @Doc("What is wrong, the worst first; empty when nothing is.") List<Reason> reasons,
+    @Doc("For a work group: the first failing events, and the keys that wait for them.")
+        List<Reason> failing,
     @Doc("Time between the two samples; 0: one was enough.") long observedMs,
     @Doc("The group's last change; null if none is recorded.") @Nullable String lastChange,
     @Doc("When that change happened.") @Nullable Instant lastChangeTime,
@@ -28,7 +31,8 @@ record GroupCase(
       @Doc("The partition.") int partition,
       @Doc(
               "unknown, no_members, no_owner, owner_lost, not_committing, falling_behind,"
-                  + " events_deleted, catching_up, never_committed, keeping_up or caught_up.")
+                  + " events_deleted, catching_up, never_committed, keeping_up or caught_up. For a"
+                  + " work group also obstructed, failing or parked.")
           String standing,
       @Doc("The id of the member that owns it; null: none.") @Nullable String member,
       @Doc("The lag in events; null if its leader did not report it.") @Nullable Long lagEvents,
@@ -49,7 +53,8 @@ record GroupCase(
             .number("LAG S", row -> Text.seconds(row.lagMs()))
             .number("GROWS/S", row -> growth(row.growthPerSecond()))
             .wideNumber("CLEAR IN S", row -> Text.seconds(row.catchUpMs()));
-    List<String> lines = new ArrayList<>(Reason.text(message, where, reasons));
+    List<Reason> all = Stream.concat(reasons.stream(), failing.stream()).toList();
+    List<String> lines = new ArrayList<>(Reason.text(message, where, all));
     if (lastChange != null && lastChangeTime != null) {
       lines.add("  last    " + Text.printable(lastChange) + ", " + Text.time(lastChangeTime, utc));
     }

@@ -2,24 +2,34 @@ package io.flotilla.cli.doctor;
 
 import io.flotilla.cli.doctor.GroupCase.PartitionRow;
 import io.flotilla.cli.output.Text;
+import io.flotilla.client.FailingEvent;
 import io.flotilla.client.GroupChange;
 import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
+import io.flotilla.client.WorkCounts;
 import io.flotilla.doctor.Check;
 import io.flotilla.doctor.GroupCheck;
 import io.flotilla.doctor.GroupDiagnosis;
 import io.flotilla.doctor.LagStatus;
 import io.flotilla.doctor.PartitionLag;
 import io.flotilla.doctor.Verdict;
+import io.flotilla.doctor.WorkText;
+import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the output of {@code explain group}. Pure; not thread-safe. */
 final class GroupDiagnoser {
 
+  /** The most failing events that are explained one by one. */
+  private static final int EVENTS_MAX = 5;
+
   private final GroupDescription group;
+  private final Instant time;
   private final Duration apart;
   private final GroupDiagnosis diagnosis;
 
@@ -31,6 +41,7 @@ final class GroupDiagnoser {
   GroupDiagnoser(
       @Nullable GroupDescription first, GroupDescription second, Duration apart, Instant time) {
     this.group = second;
+    this.time = time;
     this.apart = first == null ? Duration.ZERO : apart;
     this.diagnosis = new GroupDiagnosis(first, second, apart, time);
   }
@@ -46,7 +57,7 @@ final class GroupDiagnoser {
                         || each.progress().lagEvents() > 0);
   }
 
-  GroupCase diagnose() {
+  GroupCase diagnose(FailingSample failing) {
     List<Reason> wrong = diagnosis.problems().stream().map(GroupDiagnoser::reason).toList();
     GroupChange last = group.changes().isEmpty() ? null : group.changes().get(0);
     return new GroupCase(
@@ -55,10 +66,42 @@ final class GroupDiagnoser {
         diagnosis.message(),
         where(),
         wrong,
+        events(failing),
         apart.toMillis(),
         last == null ? null : last.description(),
         last == null ? null : last.time(),
         diagnosis.lags().stream().map(GroupDiagnoser::row).toList());
+  }
+
+  /** Those that need an operator come first. */
+  private List<Reason> events(FailingSample failing) {
+    String list = "flotilla group failing " + DisplayFormat.shellWord(group.name());
+    String cause = LagStatus.FAILING.cause();
+    if (failing.problem() != null) {
+      return List.of(
+          new Reason(cause, "the failing events were not listed: " + failing.problem(), list, ""));
+    }
+    List<Reason> reasons = new ArrayList<>();
+    failing.events().stream()
+        .sorted(Comparator.comparing(event -> !needsOperator(event)))
+        .limit(EVENTS_MAX)
+        .forEach(
+            event ->
+                reasons.add(
+                    new Reason(
+                        needsOperator(event) ? LagStatus.PARKED.cause() : cause,
+                        WorkText.because(group, event, time),
+                        WorkText.hint(group, event),
+                        "")));
+    long more = WorkText.sum(group, WorkCounts::failing) - reasons.size();
+    if (more > 0 && !reasons.isEmpty()) {
+      reasons.add(new Reason(cause, WorkText.eventsAre(more) + " failing as well", list, ""));
+    }
+    return reasons;
+  }
+
+  private static boolean needsOperator(FailingEvent event) {
+    return event.state() == FailingEvent.State.PARKED || !event.deadLetterError().isEmpty();
   }
 
   private String where() {
@@ -72,7 +115,12 @@ final class GroupDiagnoser {
 
   private static Reason reason(GroupDiagnosis.Problem problem) {
     LagStatus status = problem.status();
-    String runbook = status == LagStatus.FALLING_BEHIND ? Check.GROUP_LAGGING.runbook() : "";
+    String runbook =
+        switch (status) {
+          case FALLING_BEHIND -> Check.GROUP_LAGGING.runbook();
+          case PARKED -> Check.EVENTS_PARKED.runbook();
+          default -> "";
+        };
     return new Reason(status.cause(), problem.because(), problem.hint(), runbook);
   }
 

@@ -15,11 +15,24 @@ public final class GroupCommand {
                 "flotilla group describe billing",
                 "flotilla group reset billing --topic orders --to earliest --dry-run"),
             List.of("flotilla subscribe", "flotilla topic"))
-        .with("list", "Lists consumer groups by name.", () -> new GroupListCommand())
+        .with(
+            "list", "Lists consumer groups and work groups by name.", () -> new GroupListCommand())
         .with(
             "describe",
             "Shows a consumer group: its lag, its partitions and its members.",
             () -> new GroupDescribeCommand())
+        .with(
+            "failing",
+            "Lists the events of a work group that have failed, and why.",
+            () -> new GroupFailingCommand())
+        .with(
+            "retry",
+            "Tries failing events of a work group again now, with all of their attempts.",
+            () -> new GroupRetryCommand())
+        .with(
+            "skip",
+            "Gives failing events of a work group up, so that their keys go on.",
+            () -> new GroupSkipCommand())
         .with(
             "reset",
             "Resets the offsets of a consumer group in a topic. The group must have no members.",

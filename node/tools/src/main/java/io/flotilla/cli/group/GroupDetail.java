@@ -8,6 +8,7 @@ import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.client.WorkCounts;
 import io.flotilla.doctor.GroupText;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,11 +20,14 @@ import org.jspecify.annotations.Nullable;
 @Doc("A consumer group with its partitions and members.")
 record GroupDetail(
     @Doc("Its name.") String name,
+    @Doc("consumer, work or unordered_work.") String kind,
     @Doc("A summary of its status.") String headline,
     @Doc("empty (it has no members), stable, rebalancing or unknown.") String state,
     @Doc("Increases with each change of the target assignment.") long generation,
     @Doc("The protocol of its members: grpc, kafka-classic or kafka-consumer.") String protocol,
-    @Doc("The assignment strategy: sticky, range, rack_aware, or what classic Kafka clients chose.")
+    @Doc(
+            "The assignment strategy: sticky, range, rack_aware, or what classic Kafka clients"
+                + " chose; none for a work group.")
         String assignor,
     @Doc("When it was created.") Instant created,
     @Doc("The node that leads its coordinator; null when none is known.")
@@ -54,7 +58,29 @@ record GroupDetail(
       @Doc("Estimated time until the lag is 0; null if there is no lag or no estimate.")
           @Nullable Long catchUpMs,
       @Doc("At these rates the group will not catch up.") boolean fallingBehind,
-      @Doc("Why its figures are missing; null if they are present.") @Nullable String problem) {}
+      @Doc("Why its figures are missing; null if they are present.") @Nullable String problem,
+      @Doc("The counts of a work group; null for a consumer group.") @Nullable WorkRow work) {}
+
+  /** The counts of a work group. */
+  @Doc(
+      "A work group's events in a partition. Its committed offset is its first open event, its"
+          + " lag in events counts the open ones, and its lag in time leaves out parked keys.")
+  record WorkRow(
+      @Doc("Open events that workers have now.") int leased,
+      @Doc("Open events that have had an attempt.") int failing,
+      @Doc("Failing events that have had their last attempt.") int parked,
+      @Doc("Events copied to a dead-letter topic since the last reset.") long deadLettered,
+      @Doc("Events that an operator has skipped since then.") long skipped,
+      @Doc("Open events that retention has removed since then.") long expired,
+      @Doc("Open events that compaction has removed since then.") long superseded,
+      @Doc("When the first open event was appended, parked or not; null: none is open.")
+          @Nullable Instant oldestOpen,
+      @Doc("Why no further events are read; null: nothing is in the way.")
+          @Nullable String obstacle) {}
+
+  boolean isWork() {
+    return !kind.equals(GroupText.word(GroupDescription.Kind.CONSUMER));
+  }
 
   /** One member. */
   @Doc("A member.")
@@ -82,6 +108,7 @@ record GroupDetail(
   static GroupDetail of(GroupDescription group) {
     return new GroupDetail(
         group.name(),
+        GroupText.word(group.kind()),
         GroupText.headline(group),
         GroupText.word(group.state()),
         group.generation(),
@@ -125,7 +152,23 @@ record GroupDetail(
         progress == null ? null : progress.publishedPerSecond(),
         catchUp == null ? null : catchUp.toMillis(),
         progress != null && progress.fallingBehind(),
-        progress == null ? one.problem() : null);
+        progress == null ? one.problem() : null,
+        work(one.work()));
+  }
+
+  private static @Nullable WorkRow work(@Nullable WorkCounts one) {
+    return one == null
+        ? null
+        : new WorkRow(
+            one.leased(),
+            one.failing(),
+            one.parked(),
+            one.deadLettered(),
+            one.skipped(),
+            one.expired(),
+            one.superseded(),
+            one.oldestOpen(),
+            Strings.emptyToNull(one.obstacle()));
   }
 
   private static MemberRow member(GroupMemberDescription one) {

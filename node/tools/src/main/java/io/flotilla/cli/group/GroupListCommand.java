@@ -21,9 +21,10 @@ import picocli.CommandLine.Parameters;
 final class GroupListCommand extends WatchableAction<List<GroupListCommand.Row>> {
 
   /** One group. */
-  @Doc("A consumer group.")
+  @Doc("A consumer group or a work group.")
   record Row(
       @Doc("Its name.") String name,
+      @Doc("consumer, work or unordered_work.") String kind,
       @Doc("empty (it has no members), stable, rebalancing or unknown.") String state,
       @Doc("The protocol of its members: grpc, kafka-classic or kafka-consumer.") String protocol,
       @Doc("How many members.") int members,
@@ -49,6 +50,7 @@ final class GroupListCommand extends WatchableAction<List<GroupListCommand.Row>>
     Table<Row> table =
         new Table<Row>()
             .text("GROUP", Row::name)
+            .text("KIND", Row::kind)
             .text("STATE", Row::state)
             .number("MEMBERS", Row::members)
             .text("CREATED", row -> Text.time(row.created(), utc()))
@@ -61,6 +63,7 @@ final class GroupListCommand extends WatchableAction<List<GroupListCommand.Row>>
   private static Row row(GroupDescription group) {
     return new Row(
         group.name(),
+        GroupText.word(group.kind()),
         GroupText.word(group.state()),
         GroupText.protocol(group),
         group.memberCount(),

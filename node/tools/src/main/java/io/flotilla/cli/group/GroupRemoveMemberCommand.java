@@ -64,11 +64,10 @@ final class GroupRemoveMemberCommand extends ClusterAction<GroupRemoveMemberComm
 
   private static List<String> text(Removal one) {
     String what =
-        "member %s at %s (%s)"
-            .formatted(
-                Text.printable(one.member()),
-                one.host(),
-                Text.count(one.partitions().size(), "partition"));
+        "member %s at %s".formatted(Text.printable(one.member()), one.host())
+            + (one.partitions().isEmpty()
+                ? ""
+                : " (" + Text.count(one.partitions().size(), "partition") + ")");
     return List.of(
         one.removed()
             ? "removed " + what + ". Next: flotilla group describe " + one.group()

@@ -3,10 +3,15 @@ package io.flotilla.cli.group;
 import io.flotilla.cli.group.GroupDetail.ChangeRow;
 import io.flotilla.cli.group.GroupDetail.MemberRow;
 import io.flotilla.cli.group.GroupDetail.PartitionRow;
+import io.flotilla.cli.group.GroupDetail.WorkRow;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
+import io.flotilla.text.DisplayFormat;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
 
 /**
  * Formats a consumer group as text: summary, partitions, members, history.
@@ -22,13 +27,16 @@ record GroupTables(boolean utc, boolean wide) {
   List<String> of(GroupDetail group) {
     List<String> lines = new ArrayList<>();
     lines.add(group.headline());
+    if (group.isWork()) {
+      lines.addAll(workSummary(group));
+    }
     if (!group.partitions().isEmpty()) {
       lines.add("");
-      lines.addAll(partitions().render(group.partitions(), wide));
+      lines.addAll((group.isWork() ? work() : partitions()).render(group.partitions(), wide));
     }
     if (!group.members().isEmpty()) {
       lines.add("");
-      lines.addAll(members().render(group.members(), wide));
+      lines.addAll(members(group.isWork()).render(group.members(), wide));
     }
     if (!group.changes().isEmpty()) {
       lines.add("");
@@ -53,7 +61,61 @@ record GroupTables(boolean utc, boolean wide) {
         .wideText("PROBLEM", PartitionRow::problem);
   }
 
-  private Table<MemberRow> members() {
+  private static List<String> workSummary(GroupDetail group) {
+    List<WorkRow> counts =
+        group.partitions().stream().map(PartitionRow::work).filter(Objects::nonNull).toList();
+    Function<ToLongFunction<WorkRow>, String> sum =
+        count -> Text.count(counts.stream().mapToLong(count).sum());
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        "%s group: %s dead-lettered, %s skipped, %s expired, %s superseded"
+            .formatted(
+                group.kind().replace('_', ' '),
+                sum.apply(WorkRow::deadLettered),
+                sum.apply(WorkRow::skipped),
+                sum.apply(WorkRow::expired),
+                sum.apply(WorkRow::superseded)));
+    if (counts.stream().anyMatch(one -> one.failing() > 0 || one.obstacle() != null)) {
+      lines.add("Next: flotilla explain group " + DisplayFormat.shellWord(group.name()));
+    }
+    return lines;
+  }
+
+  private Table<PartitionRow> work() {
+    return new Table<PartitionRow>()
+        .text("TOPIC", PartitionRow::topic)
+        .number("PARTITION", PartitionRow::partition)
+        .number("END", PartitionRow::end)
+        .number("OPEN", row -> row.unread() ? "not read" : row.lagEvents())
+        .number("LEASED", ofWork(WorkRow::leased))
+        .number("FAILING", ofWork(WorkRow::failing))
+        .number("PARKED", ofWork(WorkRow::parked))
+        .number("LAG S", row -> Text.seconds(row.lagMs()))
+        .number("EVENTS/S", row -> Text.rate(row.consumedPerSecond()))
+        .wideNumber("PUBLISHED/S", row -> Text.rate(row.publishedPerSecond()))
+        .wideNumber("FIRST OPEN", PartitionRow::committed)
+        .wideText("OPEN SINCE", ofWork(work -> Text.time(work.oldestOpen(), utc)))
+        .wideText("OBSTACLE", ofWork(WorkRow::obstacle))
+        .wideText("PROBLEM", PartitionRow::problem);
+  }
+
+  private static Table.Cell<PartitionRow> ofWork(Table.Cell<WorkRow> cell) {
+    return row -> {
+      WorkRow work = row.work();
+      return work == null ? null : cell.of(work);
+    };
+  }
+
+  private Table<MemberRow> members(boolean workers) {
+    if (workers) {
+      return new Table<MemberRow>()
+          .text("WORKER", MemberRow::id)
+          .text("CLIENT", MemberRow::client)
+          .text("HOST", MemberRow::host)
+          .number("NODE", MemberRow::node)
+          .wideText("TOPICS", row -> String.join(",", row.topics()))
+          .wideText("JOINED", row -> Text.time(row.joined(), utc));
+    }
     return new Table<MemberRow>()
         .text("MEMBER", MemberRow::id)
         .text("INSTANCE", MemberRow::instance)

@@ -67,6 +67,10 @@ public final class ClusterView {
     return rights.may(OPERATION_READ, RESOURCE_TOPIC, topic);
   }
 
+  public boolean mayReadGroup(String group) {
+    return rights.may(OPERATION_READ, RESOURCE_GROUP, group);
+  }
+
   /** A current sample. Throws if the caller may not describe the group. */
   public GroupSample group(String name) {
     rights.require(OPERATION_DESCRIBE, RESOURCE_GROUP, name);

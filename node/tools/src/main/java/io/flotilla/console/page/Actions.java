@@ -2,9 +2,11 @@ package io.flotilla.console.page;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.primitives.Ints;
+import com.google.common.primitives.Longs;
 import io.flotilla.client.Admin;
 import io.flotilla.client.Cleanup;
 import io.flotilla.client.Event;
+import io.flotilla.client.FailingSelection;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.GroupReset;
@@ -15,6 +17,7 @@ import io.flotilla.client.StartPosition;
 import io.flotilla.client.TopicChange;
 import io.flotilla.client.TopicResult;
 import io.flotilla.client.TopicSettings;
+import io.flotilla.client.WorkGroups;
 import io.flotilla.console.monitor.ClusterMonitor;
 import io.flotilla.console.web.Rejection;
 import io.flotilla.text.DisplayFormat;
@@ -64,6 +67,8 @@ public final class Actions {
       case "delete-topic" -> deleteTopic(wish);
       case "reset-group" -> resetGroup(wish);
       case "delete-group" -> deleteGroup(wish);
+      case "retry-events" -> resolve(wish, false);
+      case "skip-event" -> resolve(wish, true);
       case "publish" -> publish(wish);
       default -> throw Rejection.notFound("there is no action " + name);
     };
@@ -164,6 +169,39 @@ public final class Actions {
     admin().deleteGroup(group);
     monitor.refreshGroups();
     return done("deleted group " + group);
+  }
+
+  /** Retries or skips one failing event. Without an event, a retry is for all parked ones. */
+  private Object resolve(JsonNode wish, boolean skip) {
+    String group = text(wish, "group");
+    boolean all = !skip && wish.path("allParked").asBoolean();
+    FailingSelection events = all ? FailingSelection.parkedIn("") : oneEvent(wish);
+    if (skip) {
+      confirmed(wish, group);
+    }
+    WorkGroups groups = admin().workGroups();
+    long changed = skip ? groups.skip(group, events) : groups.retry(group, events);
+    monitor.refreshGroups();
+    if (changed == 0 && !all) {
+      throw Rejection.badRequest(
+          "nothing was changed: a worker has the event now, or it is no longer failing");
+    }
+    return done(
+        (skip ? "skipped " : "retried ") + DisplayFormat.count(changed, "event") + " of " + group);
+  }
+
+  private static FailingSelection oneEvent(JsonNode wish) {
+    int partition = integer(wish, "partition", 0, PARTITIONS_MAX);
+    var at = new FailingSelection.At(partition, number(wish, "offset"));
+    return new FailingSelection(text(wish, "topic"), number(wish, "topicId"), List.of(at), false);
+  }
+
+  private static long number(JsonNode wish, String field) {
+    Long number = Longs.tryParse(text(wish, field));
+    if (number == null) {
+      throw Rejection.badRequest(field + " must be a whole number");
+    }
+    return number;
   }
 
   private Object publish(JsonNode wish) throws InterruptedException {

@@ -7,8 +7,10 @@ import io.flotilla.doctor.Checks;
 import io.flotilla.doctor.Evidence;
 import io.flotilla.doctor.Finding;
 import io.flotilla.doctor.Verdict;
+import io.flotilla.doctor.WorkEvidence;
 import io.flotilla.sampler.ClusterSample;
 import io.flotilla.sampler.GroupSample;
+import io.flotilla.sampler.TopicSample;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -90,7 +92,10 @@ record DoctorPage(String result, long atMs, List<Row> checks) {
                 samples.stream().map(GroupSample::group).toList(),
                 Math.max(0, sample.groups().size() - samples.size()),
                 view.groupsProblem(),
-                view.backup()));
+                view.backup(),
+                new WorkEvidence(
+                    sample.topics().values().stream().map(TopicSample::description).toList(),
+                    Map.of())));
     return findings.stream().map(one -> masked(one, view)).toList();
   }
 

@@ -4,10 +4,12 @@ import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
+import io.flotilla.client.WorkCounts;
 import io.flotilla.console.web.Params;
 import io.flotilla.doctor.GroupDiagnosis;
 import io.flotilla.doctor.GroupDiagnosis.Standing;
 import io.flotilla.doctor.GroupText;
+import io.flotilla.doctor.WorkText;
 import io.flotilla.sampler.GroupSample;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -23,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 record GroupPage(
     String name,
+    GroupDescription.Kind kind,
+    boolean mayRead,
+    @Nullable Totals work,
     String generation,
     String assignor,
     int coordinator,
@@ -58,7 +63,23 @@ record GroupPage(
       @Nullable Long lagMs,
       @Nullable Double consumed,
       @Nullable Long oldestMs,
-      @Nullable String problem) {}
+      @Nullable String problem,
+      int leased,
+      int failing,
+      int parked) {}
+
+  /** The counts of a work group, over all partitions. */
+  record Totals(long failing, long parked, long deadLettered, long skipped, long expired) {
+
+    static Totals of(GroupDescription group) {
+      return new Totals(
+          WorkText.sum(group, WorkCounts::failing),
+          WorkText.sum(group, WorkCounts::parked),
+          WorkText.sum(group, WorkCounts::deadLettered),
+          WorkText.sum(group, WorkCounts::skipped),
+          WorkText.sum(group, WorkCounts::expired));
+    }
+  }
 
   /** A member. */
   record MemberRow(
@@ -77,7 +98,7 @@ record GroupPage(
   /** A past value of the group's lag. */
   record Lag(long atMs, long lagMs) {}
 
-  static GroupPage of(GroupSample sample, Params params) {
+  static GroupPage of(GroupSample sample, boolean mayRead, Params params) {
     GroupDescription group = sample.group();
     Map<String, String> names = new HashMap<>();
     Map<String, Long> lags = new HashMap<>();
@@ -100,6 +121,9 @@ record GroupPage(
     GroupDiagnosis found = sample.diagnosis();
     return new GroupPage(
         group.name(),
+        group.kind(),
+        mayRead,
+        group.isWork() ? Totals.of(group) : null,
         String.valueOf(group.generation()),
         GroupText.assignor(group)
             + (group.kafkaProtocol().isEmpty() ? "" : " (" + GroupText.protocol(group) + ")"),
@@ -143,6 +167,7 @@ record GroupPage(
   private static PartitionRow row(GroupPartitionDescription each, Map<String, String> names) {
     Progress progress = each.progress();
     var oldest = progress == null ? null : progress.oldestUnprocessed();
+    WorkCounts work = each.work();
     return new PartitionRow(
         each.partition().topic(),
         each.partition().partition(),
@@ -154,7 +179,10 @@ record GroupPage(
         progress == null ? null : progress.lag().toMillis(),
         progress == null ? null : progress.consumedPerSecond(),
         oldest == null ? null : oldest.toEpochMilli(),
-        progress == null ? each.problem() : null);
+        progress == null ? each.problem() : null,
+        work == null ? 0 : work.leased(),
+        work == null ? 0 : work.failing(),
+        work == null ? 0 : work.parked());
   }
 
   private static MemberRow member(GroupMemberDescription each, Map<String, Long> lags) {

@@ -102,11 +102,15 @@ public final class Pages {
       case "topics" -> topics(sample, params);
       case "topic" -> topic(params);
       case "groups" -> groups(params);
-      case "group" -> GroupPage.of(view.group(params.required("name")), params);
+      case "group" -> group(params.required("name"), params);
       case "nodes" -> nodes(sample);
       case "doctor" -> DoctorPage.of(view);
       default -> throw Rejection.notFound("there is no page " + name);
     };
+  }
+
+  private GroupPage group(String name, Params params) {
+    return GroupPage.of(view.group(name), view.mayReadGroup(name), params);
   }
 
   private Overview overview(ClusterSample sample) {

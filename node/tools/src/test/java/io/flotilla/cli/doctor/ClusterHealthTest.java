@@ -11,6 +11,7 @@ import io.flotilla.client.ReplicaDescription;
 import io.flotilla.client.ReplicaDescription.Role;
 import io.flotilla.doctor.BackupEvidence;
 import io.flotilla.doctor.Evidence;
+import io.flotilla.doctor.WorkEvidence;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -62,7 +63,8 @@ final class ClusterHealthTest {
             List.of(),
             0,
             null,
-            BackupEvidence.NONE));
+            BackupEvidence.NONE,
+            WorkEvidence.NONE));
   }
 
   private static final NodeDescription ONE = node(1, State.UP, DiskState.NORMAL, 50);

@@ -19,6 +19,7 @@ import io.flotilla.doctor.BackupEvidence;
 import io.flotilla.doctor.Check;
 import io.flotilla.doctor.Evidence;
 import io.flotilla.doctor.Verdict;
+import io.flotilla.doctor.WorkEvidence;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -97,7 +98,16 @@ final class DiagnosisTest {
     Map<String, @Nullable String> servers = new HashMap<>();
     servers.put("h:9001", null);
     return Diagnosis.of(
-        new Evidence(servers, reached, cluster, ahead, groups, 0, null, BackupEvidence.NONE),
+        new Evidence(
+            servers,
+            reached,
+            cluster,
+            ahead,
+            groups,
+            0,
+            null,
+            BackupEvidence.NONE,
+            WorkEvidence.NONE),
         EnumSet.allOf(Check.class));
   }
 
@@ -293,7 +303,16 @@ final class DiagnosisTest {
     servers.put("h:1", "name resolved, but no connection is accepted");
     Diagnosis diagnosis =
         Diagnosis.of(
-            new Evidence(servers, Map.of(), null, null, List.of(), 0, null, BackupEvidence.NONE),
+            new Evidence(
+                servers,
+                Map.of(),
+                null,
+                null,
+                List.of(),
+                0,
+                null,
+                BackupEvidence.NONE,
+                WorkEvidence.NONE),
             EnumSet.allOf(Check.class));
     assertThat(diagnosis.result()).isEqualTo("fail");
     assertThat(diagnosis.checks().get(0).check()).isEqualTo("Connection");

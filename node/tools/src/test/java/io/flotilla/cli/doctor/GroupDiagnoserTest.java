@@ -78,7 +78,7 @@ final class GroupDiagnoserTest {
   }
 
   private static GroupCase diagnose(@Nullable GroupDescription first, GroupDescription second) {
-    return new GroupDiagnoser(first, second, APART, NOW).diagnose();
+    return new GroupDiagnoser(first, second, APART, NOW).diagnose(FailingSample.NONE);
   }
 
   private static Reason only(GroupCase found) {

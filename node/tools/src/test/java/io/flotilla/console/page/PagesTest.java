@@ -220,7 +220,8 @@ class PagesTest {
             partitions,
             List.of());
     GroupPage page =
-        GroupPage.of(new GroupSample(group, 0, 0, new History()), Params.parse("name=mailers"));
+        GroupPage.of(
+            new GroupSample(group, 0, 0, new History()), true, Params.parse("name=mailers"));
     assertThat(page.members())
         .extracting(GroupPage.MemberRow::name)
         .containsExactly("mailer 6f9619ff", "mailer 0e02b2c3", "10.0.0.7 7d444840", "mailer east");

@@ -1,0 +1,48 @@
+package io.flotilla.cluster;
+
+import io.flotilla.client.Admin;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.Handler;
+import io.flotilla.client.NackException;
+import io.flotilla.client.ReceivedEvent;
+import io.flotilla.client.WorkOptions;
+import io.flotilla.client.Worker;
+import io.flotilla.cluster.harness.Await;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** The work group that the examples of {@code group failing}, retry and skip assume. Stateless. */
+final class ParkedExample {
+
+  private ParkedExample() {}
+
+  /** Creates the group anew if the example needs it. */
+  static void prepare(List<String> words, String servers) {
+    if (words.get(0).equals("group") && words.contains("mailer")) {
+      try (FlotillaClient client = FlotillaClient.connect(servers)) {
+        client.admin().listGroups("mailer").forEach(old -> client.admin().deleteGroup(old.name()));
+        park(client);
+      }
+    }
+  }
+
+  /** Lets the group mailer park the first event of the topic notifications, at 0@0. */
+  private static void park(FlotillaClient client) {
+    try (Worker worker = client.worker(WorkOptions.of("mailer", "notifications"))) {
+      Handler<ReceivedEvent, RuntimeException> failing =
+          event -> {
+            throw NackException.noRetry("no such address");
+          };
+      var unused = CompletableFuture.runAsync(() -> worker.run(failing));
+      Admin admin = client.admin();
+      Await.until(
+          "an event is parked",
+          Duration.ofSeconds(60),
+          () ->
+              !admin.listGroups("mailer").isEmpty()
+                  && admin.workGroups().listFailing("mailer", "", 1).stream()
+                      .anyMatch(one -> one.partition().partition() == 0 && one.offset() == 0));
+    }
+  }
+}

@@ -1,0 +1,25 @@
+package io.flotilla.cli.group;
+
+import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.output.Terminal;
+import io.flotilla.client.Admin;
+import io.flotilla.client.FailingSelection;
+
+/** {@code flotilla group retry GROUP TOPIC EVENT...}. Nothing is lost, so it does not ask. */
+@Examples(
+    value = {
+      "flotilla group retry mailer notifications 2@17",
+      "flotilla group retry mailer --all-parked"
+    },
+    seeAlso = {"flotilla group failing", "flotilla group skip"})
+final class GroupRetryCommand extends FailingAction {
+
+  GroupRetryCommand() {
+    super("retry", "retried");
+  }
+
+  @Override
+  long change(Admin admin, FailingSelection selection, Terminal terminal) {
+    return admin.workGroups().retry(name, selection);
+  }
+}

@@ -1,0 +1,98 @@
+package io.flotilla.doctor;
+
+import io.flotilla.client.FailingEvent;
+import io.flotilla.client.GroupDescription;
+import io.flotilla.client.GroupPartitionDescription;
+import io.flotilla.client.WorkCounts;
+import io.flotilla.text.DisplayFormat;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Words for the events of work groups. Stateless. */
+public final class WorkText {
+
+  /** A cluster sends no more of a key, even if that splits a character. */
+  private static final int KEY_BYTES_MAX = 200;
+
+  private WorkText() {}
+
+  /** Where the event is, as {@code orders-2@17}. */
+  public static String place(FailingEvent event) {
+    return event.partition() + "@" + event.offset();
+  }
+
+  /** The key as text, or as {@code 0x} and hex if it is not UTF-8. It is not yet printable. */
+  public static @Nullable String key(FailingEvent event) {
+    byte[] key = event.key();
+    return key == null ? null : DisplayFormat.textOrHex(key, key.length < KEY_BYTES_MAX);
+  }
+
+  /** One count of a group, summed over its partitions. */
+  public static long sum(GroupDescription group, ToLongFunction<WorkCounts> count) {
+    return group.partitions().stream()
+        .map(GroupPartitionDescription::work)
+        .filter(Objects::nonNull)
+        .mapToLong(count)
+        .sum();
+  }
+
+  /** {@code 1 event is}, {@code 2 events are}. */
+  public static String eventsAre(long count) {
+    return DisplayFormat.count(count, "event") + (count == 1 ? " is" : " are");
+  }
+
+  /** Says which event a key waits for, and why. Printable. */
+  public static String because(GroupDescription group, FailingEvent event, Instant now) {
+    String key = key(event);
+    String subject =
+        key == null || group.kind() == GroupDescription.Kind.UNORDERED_WORK
+            ? place(event)
+            : "key \"" + key + "\" waits for " + place(event) + ", which";
+    String attempts = DisplayFormat.count(event.deliveryAttempts(), "attempt");
+    return DisplayFormat.printable(
+        subject
+            + switch (event.state()) {
+              case PARKED -> " is parked";
+              case DEAD_LETTERING -> " is parked for the dead-letter topic";
+              case LEASED -> " is with a worker again";
+              case WAITING, UNKNOWN -> " is tried again" + when(event.nextAttempt(), now) + ",";
+            }
+            + " after "
+            + attempts
+            + (event.reason().isEmpty() ? "" : ": " + event.reason())
+            + (event.deadLetterError().isEmpty()
+                ? ""
+                : "; it could not be copied: " + event.deadLetterError()));
+  }
+
+  private static String when(@Nullable Instant next, Instant now) {
+    return next == null || !next.isAfter(now)
+        ? " as soon as a worker is free"
+        : " in " + DisplayFormat.span(Duration.between(now, next));
+  }
+
+  /** What an operator can do about the event. */
+  public static String hint(GroupDescription group, FailingEvent event) {
+    String arguments =
+        "%s %s %d@%d"
+            .formatted(
+                DisplayFormat.shellWord(group.name()),
+                event.partition().topic(),
+                event.partition().partition(),
+                event.offset());
+    String skip = "; or give it up: flotilla group skip " + arguments;
+    return switch (event.state()) {
+      case PARKED -> "fix the cause, then: flotilla group retry " + arguments + skip;
+      case DEAD_LETTERING ->
+          (event.deadLetterError().isEmpty()
+                  ? "keep a worker with a dead-letter topic running"
+                  : "fix the dead-letter topic, or the worker's right to write it")
+              + skip;
+      case LEASED -> "wait for the worker's answer; see the event: flotilla get " + place(event);
+      case WAITING, UNKNOWN -> "wait, or try it now: flotilla group retry " + arguments + skip;
+    };
+  }
+}

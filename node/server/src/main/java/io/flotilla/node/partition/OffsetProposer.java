@@ -5,6 +5,7 @@ import io.flotilla.node.core.log.ArrivalTime;
 import io.flotilla.node.core.log.EvictedPart;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.OffsetRows;
+import io.flotilla.node.core.log.WorkRows;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.GroupKinds;
 import io.flotilla.node.model.Owners;
@@ -54,7 +55,8 @@ public final class OffsetProposer {
       return refused;
     }
     long bytes = command.getSerializedSize();
-    String user = Owners.name(command.getOwner());
+    // A dispatcher has one command in flight, so it needs no share of its own.
+    String user = command.hasWork() ? "work" : Owners.name(command.getOwner());
     if (!inFlight.tryAcquire(user, bytes)) {
       return CompletableFuture.failedFuture(
           FlotillaException.throttled(
@@ -143,6 +145,19 @@ public final class OffsetProposer {
    * @param appendMs when that event was appended, in milliseconds since 1970; 0 = there is none
    */
   public record Waiting(long offset, long appendMs) {}
+
+  /** The rows of a work group. */
+  public WorkRows workRows(String group) {
+    return new WorkRows(view, partition.id(), group);
+  }
+
+  /**
+   * The next event for a group. For a work group it is the first open one whose key is not parked.
+   */
+  public Waiting waitingFor(String group, OffsetState row) {
+    long from = Math.max(row.getOffset(), row.getWork().getProgress().getWaitingOffset());
+    return waitingFrom(row.hasWork() ? workRows(group).nextOpen(from, row.getWork()) : from);
+  }
 
   /** The next event at or after an offset. Reads one or two batches, but never the bucket. */
   public Waiting waitingFrom(long offset) {

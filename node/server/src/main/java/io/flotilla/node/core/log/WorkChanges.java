@@ -112,7 +112,6 @@ public final class WorkChanges {
     command.getAckedList().forEach(this::settle);
     command.getDeadLetteredList().forEach(this::settle);
     work.setDeadLetteredEvents(work.getDeadLetteredEvents() + command.getDeadLetteredCount());
-    command.getRemovedList().forEach(this::removed);
     List<Long> ended = new ArrayList<>(command.getReleasedList());
     for (EventAttempts one : command.getFailedList()) {
       require(isOpen(one.getOffset()) && one.getSerializedSize() <= ATTEMPTS_BYTES_MAX);
@@ -120,6 +119,7 @@ public final class WorkChanges {
       ended.add(one.getOffset());
     }
     ended.forEach(this::endLease);
+    command.getRemovedList().forEach(this::removed);
     command.getLeasesList().forEach(this::lease);
     work.setProgress(command.getProgress());
     ended.forEach(this::expire); // Their leases had kept them open.

@@ -54,6 +54,13 @@ public final class WorkRows {
     return row.hasWork() ? work.getScannedOffset() - work.getOpenEvents() : row.getOffset();
   }
 
+  /** A work group's lag. Unscanned offsets count as events. */
+  public static long openEvents(WorkState work, long logStartOffset, long endOffset) {
+    long scanned = Math.max(work.getScannedOffset(), logStartOffset);
+    return Math.min(work.getOpenEvents(), scanned - logStartOffset)
+        + Math.max(0, endOffset - scanned);
+  }
+
   private byte[] key(int kind, long number) {
     ByteBuffer rest = ByteBuffer.allocate(3 + name.length + Long.BYTES);
     rest.put((byte) 0).put((byte) name.length).put(name).put((byte) kind).putLong(number);

@@ -1,0 +1,51 @@
+package io.flotilla.node.core.queue;
+
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.internal.v1.LeaseId;
+import java.nio.ByteBuffer;
+import java.util.Base64;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Names a lease for its worker. Immutable.
+ *
+ * @param partitionId see {@link PartitionId#toLong}; the other components are those of LeaseId
+ */
+public record AckId(long partitionId, int recoveries, long offset, long number, long key) {
+  private static final int BYTES = 4 * Long.BYTES + Integer.BYTES;
+  private static final int CHARS = BYTES / 3 * 4;
+
+  public static AckId of(long partitionId, LeaseId lease) {
+    return new AckId(
+        partitionId, lease.getRecoveries(), lease.getOffset(), lease.getNumber(), lease.getKey());
+  }
+
+  /** Returns null if the text is no ack id. */
+  public static @Nullable AckId parse(String text) {
+    ByteBuffer bytes;
+    try {
+      bytes = ByteBuffer.wrap(Base64.getUrlDecoder().decode(text.length() == CHARS ? text : ""));
+    } catch (IllegalArgumentException notBase64) {
+      return null;
+    }
+    return bytes.remaining() != BYTES
+        ? null
+        : new AckId(
+            bytes.getLong(), bytes.getInt(), bytes.getLong(), bytes.getLong(), bytes.getLong());
+  }
+
+  public String text() {
+    ByteBuffer bytes = ByteBuffer.allocate(BYTES).putLong(partitionId).putInt(recoveries);
+    return Base64.getUrlEncoder()
+        .encodeToString(bytes.putLong(offset).putLong(number).putLong(key).array());
+  }
+
+  LeaseId lease() {
+    return LeaseId.newBuilder()
+        .setOffset(offset)
+        .setNumber(number)
+        .setRecoveries(recoveries)
+        .setKey(key)
+        .build();
+  }
+}

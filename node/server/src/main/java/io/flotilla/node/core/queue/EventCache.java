@@ -1,0 +1,202 @@
+package io.flotilla.node.core.queue;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.batch.BadBatchException;
+import io.flotilla.batch.BatchCodec;
+import io.flotilla.batch.BatchLimits;
+import io.flotilla.batch.BatchOffsets;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Event;
+import io.flotilla.proto.types.v1.EventBatch;
+import io.flotilla.proto.types.v1.ReceivedEvent;
+import io.flotilla.proto.types.v1.StoredBatch;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads events for a dispatcher, and keeps the last batches decoded. It limits how much one step
+ * decodes. After a failed read it reads nothing for a second. Confined to the dispatcher.
+ */
+final class EventCache {
+  private static final long BYTES_MAX = 8 << 20;
+  private static final long STEP_BYTES_MAX = 4 << 20;
+  private static final long SPAN_BYTES = 256;
+  private static final long PAUSE_MS = 1_000;
+
+  /** A range of offsets, with at most one batch. */
+  final class Span {
+    private final long end;
+    private final StoredBatch batch;
+    private @Nullable List<Event> events;
+    private String problem = "";
+
+    private Span(long end, StoredBatch batch) {
+      this.end = end;
+      this.batch = batch;
+    }
+
+    /** The first event at or after an offset, or else the end of the range. */
+    long firstFrom(long offset) {
+      int index = BatchOffsets.indexOf(batch, offset);
+      return index < batch.getBatch().getEventCount() ? BatchOffsets.of(batch, index) : end;
+    }
+
+    /** An event that the range has; null if it cannot be decoded. */
+    @Nullable Event event(long offset) {
+      try {
+        if (events == null && problem.isEmpty()) {
+          stepBytes += batch.getBatch().getUncompressedBytes();
+          events = BatchCodec.view(batch.getBatch(), limits);
+        }
+        return events == null ? null : events.get(BatchOffsets.indexOf(batch, offset));
+      } catch (BadBatchException e) {
+        problem = "the event cannot be decoded: " + e.getMessage();
+        return null;
+      }
+    }
+
+    /** Why {@link #event} has returned null. */
+    String problem() {
+      return problem;
+    }
+
+    /** Copies the event, which would otherwise keep its whole batch in memory. */
+    ReceivedEvent received(int partition, long offset, Event event) {
+      return ReceivedEvent.newBuilder()
+          .setPartition(partition)
+          .setOffset(offset)
+          .setHistory(batch.getHistory())
+          .setAppendTimeUnixMs(batch.getAppendTimeUnixMs())
+          .setEvent(copy(event))
+          .build();
+    }
+
+    private long bytes() {
+      EventBatch content = batch.getBatch();
+      return SPAN_BYTES + content.getPayload().size() + content.getUncompressedBytes();
+    }
+  }
+
+  private final WorkLog log;
+  private final BatchLimits limits;
+  private final NavigableMap<Long, Span> spans = new TreeMap<>();
+  private final Deque<Long> oldestFirst = new ArrayDeque<>();
+  private long bytes;
+  private long stepBytes;
+  private long nowMs;
+  private long usedMs;
+  private long pausedUntilMs = Long.MIN_VALUE;
+  private String problem = "";
+
+  EventCache(WorkLog log, BatchLimits limits) {
+    this.log = log;
+    this.limits = limits;
+  }
+
+  private static Event copy(Event event) {
+    try {
+      return Event.parseFrom(event.toByteArray());
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("an event cannot be read as it was written", e);
+    }
+  }
+
+  void beginStep(long now) {
+    nowMs = now;
+    stepBytes = 0;
+  }
+
+  /** Frees the batches that have no room, or all if none was used for a while. */
+  void endStep() {
+    long bytesMax = nowMs - usedMs >= PAUSE_MS ? 0 : BYTES_MAX;
+    while (!oldestFirst.isEmpty() && (bytes > bytesMax || !log.hasRoomForEvents(bytes))) {
+      bytes -= requireNonNull(spans.remove(oldestFirst.remove())).bytes();
+    }
+    var unused = log.hasRoomForEvents(bytes);
+  }
+
+  /** The range with an offset; null if this step can read no more. */
+  @Nullable Span at(long offset) {
+    usedMs = nowMs;
+    Map.Entry<Long, Span> known = spans.floorEntry(offset);
+    if (known != null && offset < known.getValue().end) {
+      return known.getValue().events == null && isStepFull() ? null : known.getValue();
+    }
+    WorkLog.Batches read = isPaused() || isStepFull() ? null : read(offset);
+    if (read == null || read.end() <= offset) {
+      return null;
+    }
+    long from = offset;
+    for (StoredBatch batch : read.list()) {
+      add(Math.min(from, batch.getBaseOffset()), new Span(BatchOffsets.next(batch), batch));
+      from = BatchOffsets.next(batch);
+    }
+    if (from < read.end()) {
+      add(from, new Span(read.end(), StoredBatch.getDefaultInstance()));
+    }
+    return requireNonNull(spans.floorEntry(offset)).getValue();
+  }
+
+  private WorkLog.@Nullable Batches read(long offset) {
+    WorkLog.Batches read = null;
+    try {
+      read = log.read(offset);
+      problem = read == null ? problem : "";
+    } catch (FlotillaException e) {
+      if (e.reason() == ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE) {
+        stepBytes = STEP_BYTES_MAX; // The next step sees the new log start.
+        return null;
+      }
+      problem = "offset " + offset + " cannot be read: " + e.getMessage();
+    }
+    pausedUntilMs = read == null ? nowMs + PAUSE_MS : pausedUntilMs;
+    return read;
+  }
+
+  /** Replaces the ranges that begin inside it. Compaction may have changed them. */
+  private void add(long from, Span span) {
+    Map<Long, Span> overlapped = spans.subMap(from, span.end);
+    overlapped.forEach(
+        (first, old) -> {
+          bytes -= old.bytes();
+          oldestFirst.remove(first);
+        });
+    overlapped.clear();
+    spans.put(from, span);
+    oldestFirst.add(from);
+    bytes += span.bytes();
+    stepBytes += SPAN_BYTES + span.batch.getBatch().getPayload().size();
+  }
+
+  void clear() {
+    spans.clear();
+    oldestFirst.clear();
+    bytes = 0;
+  }
+
+  /** Whether the next step should follow at once, to read more. */
+  boolean isStepFull() {
+    return stepBytes >= STEP_BYTES_MAX;
+  }
+
+  boolean isPaused() {
+    return nowMs < pausedUntilMs;
+  }
+
+  void resume() {
+    pausedUntilMs = Long.MIN_VALUE;
+  }
+
+  /** Why the last read has failed; empty if it has not. */
+  String problem() {
+    return problem;
+  }
+}

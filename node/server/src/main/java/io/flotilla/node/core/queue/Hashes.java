@@ -1,0 +1,24 @@
+package io.flotilla.node.core.queue;
+
+import com.google.common.hash.Hashing;
+import io.flotilla.proto.types.v1.Event;
+import java.nio.charset.StandardCharsets;
+
+/** The hashes that leases store. They must never change. Pure. */
+public final class Hashes {
+  /** Stands for an event without a key, or without an order. */
+  static final long NO_KEY = 0;
+
+  private Hashes() {}
+
+  public static long member(String memberId) {
+    return Hashing.sha256().hashString(memberId, StandardCharsets.UTF_8).asLong();
+  }
+
+  /** Two keys with one hash only wait for each other. */
+  static long key(Event event) {
+    return event.hasKey()
+        ? Hashing.farmHashFingerprint64().hashBytes(event.getKey().toByteArray()).asLong() | 1
+        : NO_KEY;
+  }
+}

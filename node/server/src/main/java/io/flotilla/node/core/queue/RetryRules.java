@@ -1,0 +1,87 @@
+package io.flotilla.node.core.queue;
+
+import com.google.common.hash.Hashing;
+import io.flotilla.proto.internal.v1.Answer;
+import io.flotilla.proto.internal.v1.RetryPolicy;
+import io.flotilla.proto.state.v1.Attempts;
+import io.flotilla.proto.state.v1.Lease;
+
+/** What follows when a lease ends without an ack. Pure. */
+final class RetryRules {
+  private static final int DEAD_LETTER_BACKOFF_MS_MIN = 1_000;
+  private static final int DEAD_LETTER_BACKOFF_MS_MAX = 60_000;
+  private static final int JITTER_PER_MILLE_MAX = 100;
+
+  private RetryRules() {}
+
+  /** Stores in a lease what its failure causes. Its worker may be gone by then. */
+  static Lease.Builder withPolicy(Lease.Builder lease, RetryPolicy policy, Attempts before) {
+    long backoff =
+        lease.getDeadLetter()
+            ? doubled(
+                DEAD_LETTER_BACKOFF_MS_MIN,
+                DEAD_LETTER_BACKOFF_MS_MAX,
+                before.getDeadLetterFailures())
+            : doubled(policy.getMinBackoffMs(), policy.getMaxBackoffMs(), before.getFailures());
+    long random =
+        Hashing.murmur3_32_fixed().hashLong(lease.getOffset() ^ lease.getNumber()).padToLong();
+    return lease
+        .setDurationMs(policy.getLeaseMs())
+        .setBackoffMs((int) (backoff + backoff * (random % (JITTER_PER_MILLE_MAX + 1)) / 1_000))
+        .setLastAttempt(before.getFailures() + 1 >= policy.getMaxAttempts())
+        .setHasDeadLetterTopic(policy.getHasDeadLetterTopic());
+  }
+
+  private static long doubled(long first, long max, int times) {
+    return Math.min(max, first << Math.min(times, Integer.SIZE - 1));
+  }
+
+  /** The worker has sent a nack. */
+  static Attempts failed(Attempts before, Lease lease, Answer nack, long unixMs) {
+    // The time is rounded down, so one millisecond is added.
+    long backoffMs = nack.hasBackoffMs() ? nack.getBackoffMs() : lease.getBackoffMs();
+    long due = backoffMs == 0 ? 0 : unixMs + backoffMs + 1;
+    Attempts.Builder next = before.toBuilder();
+    if (lease.getDeadLetter()) {
+      return next.setDeadLetter(!nack.getNoRetry())
+          .setDueUnixMs(nack.getNoRetry() ? 0 : due)
+          .setDeadLetterFailures(before.getDeadLetterFailures() + 1)
+          .setDeadLetterError(nack.getReason())
+          .build();
+    }
+    boolean parks = lease.getLastAttempt() || nack.getNoRetry();
+    return next.setDeliveries(before.getDeliveries() + 1)
+        .setFailures(before.getFailures() + 1)
+        .setReason(nack.getReason())
+        .setParked(parks)
+        .setDeadLetter(parks && lease.getHasDeadLetterTopic())
+        .setDueUnixMs(parks ? 0 : due)
+        .build();
+  }
+
+  /** The worker has crashed, or has taken too long. Another of its events may be the cause. */
+  static Attempts lost(Attempts before, Lease lease, String why, long unixMs) {
+    if (lease.getExclusive() || lease.getDeadLetter()) {
+      return failed(before, lease, Answer.newBuilder().setReason(why).build(), unixMs);
+    }
+    return begun(before, why).toBuilder().setLosses(before.getLosses() + 1).build();
+  }
+
+  /** The worker may have begun the event, which has not failed. */
+  static Attempts begun(Attempts before, String why) {
+    return before.toBuilder()
+        .setDeliveries(before.getDeliveries() + 1)
+        .setReason(before.getFailures() > 0 ? before.getReason() : why)
+        .setDueUnixMs(0)
+        .build();
+  }
+
+  static Attempts unreadable(Attempts before, String why) {
+    return before.toBuilder()
+        .setParked(true)
+        .clearDeadLetter()
+        .clearDueUnixMs()
+        .setReason(why)
+        .build();
+  }
+}

@@ -1,0 +1,206 @@
+package io.flotilla.node.core.queue;
+
+import io.flotilla.node.core.log.WorkChanges;
+import io.flotilla.proto.state.v1.OffsetRange;
+import io.flotilla.proto.types.v1.Event;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongPredicate;
+
+/**
+ * Reads open events in the order of their offsets, and passes their keys to {@link KeyQueues}. It
+ * begins at the group's first open event, and skips the settled ones. So an event becomes a head
+ * only when the keys of all open events before it are known. Confined to the dispatcher.
+ */
+final class Scanner {
+  /** Scanning stops at this many open events, or failing ones, of a group in a partition. */
+  static final long OPEN_MAX = 10_000_000;
+
+  static final int FAILING_MAX = 100_000;
+
+  /** Found events are stored with the next command, or alone when there are this many. */
+  private static final int UNSTORED_MAX = WorkChanges.FOUND_MAX / 8;
+
+  private static final int REFILL_EVENTS = 1_000;
+  private static final int CHECKED_MAX = 1_000;
+  private static final long CHECK_MS_MIN = 10_000;
+
+  private interface Visitor {
+    void open(long offset, long key);
+  }
+
+  private final WorkLog log;
+  private final EventCache events;
+  private final KeyQueues keys;
+  private final ReadyEvents ready;
+  private final Leases leases;
+  private final List<OffsetRange.Builder> found = new ArrayList<>();
+  private int unstored;
+  private int visited; // in this step
+  private long cursor;
+  private String limit = "";
+
+  // The check for failing events that compaction has removed.
+  private long checkFrom = KeyQueues.NONE;
+  private long checkedRemovals = -1;
+  private long checkedMs;
+
+  Scanner(WorkLog log, EventCache events, KeyQueues keys, ReadyEvents ready, Leases leases) {
+    this.log = log;
+    this.events = events;
+    this.keys = keys;
+    this.ready = ready;
+    this.leases = leases;
+  }
+
+  /** All open events below this offset were passed. */
+  long cursor() {
+    return cursor;
+  }
+
+  /** The limit at which scanning has stopped, in words; empty if none. */
+  String limit() {
+    return limit;
+  }
+
+  /** Reads until this many events are ready. It must precede the step's other changes. */
+  void scan(int wanted, long end, WorkStep step) {
+    visited = 0;
+    cursor = Math.max(cursor, Math.max(step.row.getOffset(), step.logStart));
+    refill(step);
+    limit = "";
+    cursor =
+        walk(
+            cursor,
+            end,
+            offset -> ready.plain.size() < wanted && hasRoom(offset, step),
+            step,
+            (offset, key) -> {
+              if (offset >= step.work.getScannedOffset()) {
+                found(offset);
+              }
+              if (!keys.isHead(offset) && keys.add(offset, key)) { // Leased ones are known.
+                ready.add(offset, step);
+              }
+            });
+  }
+
+  private boolean hasRoom(long offset, WorkStep step) {
+    boolean isNew = offset >= step.work.getScannedOffset();
+    if (isNew && step.work.getOpenEvents() + unstored >= OPEN_MAX) {
+      limit = "the limit of " + OPEN_MAX + " open events that wait for their keys is reached";
+    } else if (isNew && step.work.getFailingEvents() >= FAILING_MAX) {
+      limit = "the limit of " + FAILING_MAX + " failing events is reached";
+    } else if (!log.hasRoomForKeys(keys.bytes())) {
+      limit = "the leader has no more memory for keys that wait: it gives them 5 % of its heap";
+    }
+    return limit.isEmpty() && unstored < UNSTORED_MAX;
+  }
+
+  private void found(long offset) {
+    OffsetRange.Builder last = found.isEmpty() ? null : found.get(found.size() - 1);
+    if (last != null && last.getFirstOffset() + last.getCount() == offset) {
+      last.setCount(last.getCount() + 1);
+    } else {
+      found.add(OffsetRange.newBuilder().setFirstOffset(offset).setCount(1));
+    }
+    unstored++;
+  }
+
+  /** Reads events again, for keys that have overflowed. Only stored ones, which are marked open. */
+  private void refill(WorkStep step) {
+    long end = Math.min(cursor, Math.max(step.work.getScannedOffset(), step.logStart));
+    for (long next = keys.refillFrom(); next != KeyQueues.NONE; next = keys.refillFrom()) {
+      long from = next;
+      int queuedMax = log.hasRoomForKeys(keys.bytes()) ? KeyQueues.QUEUED_MAX : 1;
+      int visitedMax = visited + REFILL_EVENTS;
+      long reached =
+          walk(
+              Math.max(from, step.logStart),
+              end,
+              offset -> visited < visitedMax,
+              step,
+              (offset, key) -> {
+                if (keys.refill(from, offset, key, queuedMax)) {
+                  ready.add(offset, step);
+                }
+              });
+      keys.refilled(from, reached, cursor, queuedMax);
+      if (reached <= from) {
+        return;
+      }
+    }
+  }
+
+  /** Visits open events. Returns the offset below which it has visited all. */
+  private long walk(long from, long end, LongPredicate goesOn, WorkStep step, Visitor visitor) {
+    long at = step.nextOpen(from);
+    while (at < end && !step.isFull() && !isStepFull() && goesOn.test(at)) {
+      EventCache.Span span = events.at(at);
+      if (span == null) {
+        break;
+      }
+      visited++;
+      long present = span.firstFrom(at);
+      if (present == at) {
+        Event event = step.work.getUnordered() ? null : span.event(at);
+        visitor.open(at, event == null ? Hashes.NO_KEY : Hashes.key(event));
+      } else if (at < step.work.getScannedOffset() && !keys.isHead(at)) {
+        step.removed(at);
+      }
+      at = step.nextOpen(at < step.work.getScannedOffset() ? at + 1 : Math.max(present, at + 1));
+    }
+    return Math.max(from, Math.min(at, end));
+  }
+
+  /** Whether the next step should follow at once, to read more. */
+  boolean isStepFull() {
+    return visited >= UNSTORED_MAX || events.isStepFull();
+  }
+
+  /** Settles failing events that compaction has removed. Otherwise their keys would still wait. */
+  void checkFailing(long removals, WorkStep step) {
+    if (checkedRemovals < 0 || step.work.getFailingEvents() == 0) {
+      checkedRemovals = removals;
+      checkedMs = step.nowMs - CHECK_MS_MIN;
+    } else if (removals != checkedRemovals
+        && checkFrom == KeyQueues.NONE
+        && step.nowMs - checkedMs >= CHECK_MS_MIN) {
+      checkedRemovals = removals;
+      checkedMs = step.nowMs;
+      checkFrom = 0;
+      events.clear();
+    }
+    if (checkFrom == KeyQueues.NONE) {
+      return;
+    }
+    var failing = log.rows().failing(Math.max(checkFrom, step.logStart), CHECKED_MAX);
+    for (long offset : failing.keySet()) {
+      checkFrom = offset;
+      if (keys.isHead(offset) && !leases.has(offset)) {
+        EventCache.Span span = events.at(offset);
+        if (span == null) {
+          return;
+        } else if (span.firstFrom(offset) != offset) {
+          step.removed(offset);
+          ready.settled(offset, step);
+        }
+      }
+    }
+    checkFrom = failing.size() < CHECKED_MAX ? KeyQueues.NONE : checkFrom + 1;
+  }
+
+  /** Whether found events must be stored before reading can go on. */
+  boolean mustStore(WorkStep step) {
+    long scanned = step.work.getScannedOffset();
+    return unstored >= UNSTORED_MAX || (cursor > scanned && keys.refillFrom() >= scanned);
+  }
+
+  /** Adds the found events to the step's command, which will be proposed. */
+  void store(WorkStep step) {
+    found.forEach(step.command::addFound);
+    step.command.setScannedOffset(Math.max(cursor, step.work.getScannedOffset()));
+    found.clear();
+    unstored = 0;
+  }
+}

@@ -1,0 +1,41 @@
+package io.flotilla.node.core.queue;
+
+import io.flotilla.node.core.log.WorkRows;
+import io.flotilla.proto.state.v1.OffsetState;
+import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.types.v1.StoredBatch;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What a dispatcher reads of its partition's replica, and the memory that it may take. */
+public interface WorkLog {
+  /** Consecutive batches. No other events lie between the requested offset and the end. */
+  record Batches(List<StoredBatch> list, long end) {}
+
+  PartitionState state();
+
+  /** The first offset that cannot be read yet. */
+  long end();
+
+  /** The forced recoveries of the partition's Raft group. */
+  int recoveries();
+
+  /** The group's committed offset; null if it has none. */
+  @Nullable OffsetState row();
+
+  WorkRows rows();
+
+  /**
+   * Reads some batches from an offset below the end.
+   *
+   * @return null if they must first be loaded; {@link WorkDispatcher#loaded} is called then
+   * @throws FlotillaException if they cannot be read now
+   */
+  @Nullable Batches read(long offset);
+
+  /** Asks for this much heap for keys and offsets, in total. A lower amount gives some back. */
+  boolean hasRoomForKeys(long bytes);
+
+  /** The same for decoded batches. */
+  boolean hasRoomForEvents(long bytes);
+}

@@ -1,0 +1,143 @@
+package io.flotilla.node.core.queue;
+
+import io.flotilla.node.core.log.WorkRows;
+import io.flotilla.proto.internal.v1.LeaseEventsResponse;
+import io.flotilla.proto.internal.v1.Offer;
+import io.flotilla.proto.state.v1.Attempts;
+import io.flotilla.proto.state.v1.Lease;
+import io.flotilla.proto.state.v1.OffsetState;
+import io.flotilla.proto.state.v1.WorkCommand;
+import io.flotilla.proto.state.v1.WorkState;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * One step of a dispatcher: the command that it builds, and the responses that wait until that is
+ * applied. No command is in flight during a step, so the stored rows are current. Confined to the
+ * dispatcher.
+ */
+final class WorkStep {
+  private static final int COMMAND_BYTES_MAX = 96 << 10;
+  private static final int OFFSET_BYTES = 10;
+
+  /** The monotonic clock, in milliseconds. */
+  final long nowMs;
+
+  /** The time that the nodes agree on, in milliseconds since 1970. */
+  final long unixMs;
+
+  final long logStart;
+  final OffsetState row;
+  final WorkState work;
+  final WorkCommand.Builder command;
+
+  private final WorkRows rows;
+  private final Map<Long, Attempts> changed = new HashMap<>();
+  private final Set<Long> settled = new HashSet<>();
+  private final Map<Worker, LeaseEventsResponse.Builder> responses = new LinkedHashMap<>();
+  private int bytes;
+  private long blockNumber = -1;
+  private BitSet block = new BitSet();
+
+  WorkStep(long nowMs, long unixMs, long logStart, OffsetState row, WorkRows rows) {
+    this.nowMs = nowMs;
+    this.unixMs = unixMs;
+    this.logStart = logStart;
+    this.row = row;
+    this.work = row.getWork();
+    this.rows = rows;
+    this.command = WorkCommand.newBuilder().setVersion(work.getVersion());
+  }
+
+  /** The first offset from this one on that was open when the step began. */
+  long nextOpen(long from) {
+    if (from >= work.getScannedOffset()) {
+      return from;
+    }
+    long number = from / WorkRows.BLOCK_OFFSETS;
+    if (number != blockNumber) {
+      blockNumber = number;
+      block = WorkRows.open(rows.block(number));
+    }
+    int bit = block.nextSetBit((int) (from % WorkRows.BLOCK_OFFSETS));
+    long next = Math.min((number + 1) * WorkRows.BLOCK_OFFSETS, work.getScannedOffset());
+    return bit >= 0 ? number * WorkRows.BLOCK_OFFSETS + bit : rows.nextOpen(next, work);
+  }
+
+  /** Whether an event is settled once the command is applied. */
+  boolean isSettled(long offset) {
+    return settled.contains(offset) || (offset >= 0 && nextOpen(offset) != offset);
+  }
+
+  /** What has happened to an open event; the default instance if nothing has. */
+  Attempts attempts(long offset) {
+    Attempts known = changed.get(offset);
+    if (known == null && work.getFailingEvents() > 0) {
+      known = rows.attempts(offset);
+    }
+    return known == null ? Attempts.getDefaultInstance() : known;
+  }
+
+  void acked(Lease lease) {
+    settled.add(lease.getOffset());
+    bytes += OFFSET_BYTES;
+    var unused =
+        lease.getDeadLetter()
+            ? command.addDeadLettered(lease.getOffset())
+            : command.addAcked(lease.getOffset());
+  }
+
+  void removed(long offset) {
+    settled.add(offset);
+    command.addRemoved(offset);
+    bytes += OFFSET_BYTES;
+  }
+
+  void released(long offset) {
+    command.addReleased(offset);
+    bytes += OFFSET_BYTES;
+  }
+
+  void failed(long offset, Attempts attempts) {
+    changed.put(offset, attempts);
+    command.addFailedBuilder().setOffset(offset).setAttempts(attempts);
+    bytes += OFFSET_BYTES + attempts.getSerializedSize();
+  }
+
+  void leased(Lease lease) {
+    command.addLeases(lease);
+    bytes += lease.getSerializedSize();
+  }
+
+  boolean hasChanges() {
+    return bytes > 0;
+  }
+
+  /** Whether further changes must wait for the next step. */
+  boolean isFull() {
+    return bytes >= COMMAND_BYTES_MAX;
+  }
+
+  /** What a worker is told once the command is applied. */
+  LeaseEventsResponse.Builder response(Worker worker) {
+    return responses.computeIfAbsent(worker, Worker::response);
+  }
+
+  /** Tells a worker what it can take: at once, unless that would overtake its events. */
+  void offer(Worker worker, Offer offer, boolean taken) {
+    LeaseEventsResponse.Builder later = responses.get(worker);
+    if (later != null && (later.getEventsCount() > 0 || later.getAttached())) {
+      later.setOffer(offer).setTaken(taken || later.getTaken());
+    } else {
+      worker.link.accept(worker.response().setOffer(offer).setTaken(taken).build());
+    }
+  }
+
+  void respond() {
+    responses.forEach((worker, response) -> worker.link.accept(response.build()));
+  }
+}

@@ -4,6 +4,7 @@ import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.SessionAssignment;
 import io.flotilla.proto.internal.v1.SessionPartition;
+import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.state.v1.OwnedPartition;
@@ -19,6 +20,9 @@ final class Assignments {
   private Assignments() {}
 
   static SessionAssignment of(GroupImage image, MemberState member) {
+    if (image.state().hasWork()) {
+      return ofWorker(image.state());
+    }
     Map<Integer, GroupTopic> topics = new HashMap<>();
     image.state().getTopicsList().forEach(topic -> topics.put(topic.getTopicId(), topic));
     Set<PartitionId> targets = new HashSet<>();
@@ -38,6 +42,23 @@ final class Assignments {
               .setDiscovered(id.partition() >= topic.getFirstDiscovered())
               .setSinceUnixMs(topic.getSinceUnixMs())
               .setRevoking(!targets.contains(id)));
+    }
+    return assignment.build();
+  }
+
+  /** All topics of the group. The worker's node matches them against its subscriptions. */
+  private static SessionAssignment ofWorker(ConsumerGroupState group) {
+    SessionAssignment.Builder assignment =
+        SessionAssignment.newBuilder().setGeneration(group.getGeneration());
+    for (GroupTopic topic : group.getTopicsList()) {
+      assignment.addPartitions(
+          SessionPartition.newBuilder()
+              .setPartitionId(new PartitionId(topic.getTopicId(), 0).toLong())
+              .setTopic(topic.getName())
+              .setGeneration(group.getGeneration())
+              .setSinceUnixMs(topic.getSinceUnixMs())
+              .setPartitionCount(topic.getPartitions())
+              .setFirstDiscovered(topic.getFirstDiscovered()));
     }
     return assignment.build();
   }

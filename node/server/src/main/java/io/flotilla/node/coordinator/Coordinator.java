@@ -2,6 +2,7 @@ package io.flotilla.node.coordinator;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.core.group.GroupImage;
+import io.flotilla.node.core.group.WorkGroups;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -152,7 +153,10 @@ final class Coordinator {
   private void enter(Session session, JoinMember wanted, boolean fresh) {
     GroupImage image = groups().get(session.group());
     MemberState known = image == null ? null : image.resumedBy(wanted);
-    if (known != null && Subscriptions.same(known, wanted)) {
+    if (image != null
+        && known != null
+        && Subscriptions.same(known, wanted)
+        && WorkGroups.isOfKind(image.state(), wanted)) {
       attach(session, known, !fresh);
     } else if (known != null) {
       enter(session, wanted, known.getMemberId(), !fresh);

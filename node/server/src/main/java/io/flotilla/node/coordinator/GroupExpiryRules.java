@@ -24,6 +24,9 @@ final class GroupExpiryRules {
    * @param beforeMs state that was used since this time is kept, in milliseconds since 1970
    */
   static @Nullable ConsumerGroupCommand command(ConsumerGroupState group, long beforeMs) {
+    if (group.hasWork()) {
+      return null; // Parked events would be forgotten, and all that was acked would repeat.
+    }
     ConsumerGroupCommand.Builder command =
         ConsumerGroupCommand.newBuilder().setGroup(group.getName());
     long idleSince = group.getIdleSinceUnixMs();

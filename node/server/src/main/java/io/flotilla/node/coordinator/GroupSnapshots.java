@@ -1,6 +1,7 @@
 package io.flotilla.node.coordinator;
 
 import io.flotilla.node.core.group.GroupImage;
+import io.flotilla.node.core.queue.Hashes;
 import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
@@ -8,6 +9,7 @@ import io.flotilla.proto.state.v1.MemberState;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +46,9 @@ final class GroupSnapshots {
     if (state.hasKafka()) {
       brief.setKafka(state.getKafka());
     }
+    if (state.hasWork()) {
+      brief.setWork(state.getWork());
+    }
     return brief
         .setName(state.getName())
         .setBornGeneration(state.getBornGeneration())
@@ -66,6 +71,13 @@ final class GroupSnapshots {
             .setMemberCount(image.members().size())
             .setRebalancing(image.isRebalancing())
             .setCompleting(live != null && live.isCompleting());
+    if (request.getWantedMembersCount() > 0) {
+      Set<Long> wanted = Set.copyOf(request.getWantedMembersList());
+      image.members().keySet().stream()
+          .map(Hashes::member)
+          .filter(wanted::contains)
+          .forEach(snapshot::addPresentMembers);
+    }
     if (request.getMembers()) {
       for (MemberState member : image.members().values()) {
         snapshot.addMembers(member.toByteString());

@@ -308,7 +308,9 @@ final class ConsumerGroup {
     Map<String, SortedSet<PartitionId>> shares =
         isClassic()
             ? KafkaCommands.assigned(this)
-            : PartitionAssignor.of(assignor).assign(members, topics.values());
+            : state.hasWork()
+                ? Map.of()
+                : PartitionAssignor.of(assignor).assign(members, topics.values());
     boolean changed = fenceDue;
     for (Member member : members.values()) {
       SortedSet<PartitionId> share = shares.getOrDefault(member.id(), new TreeSet<>());

@@ -155,6 +155,7 @@ public final class ConsumerGroupMachine implements StateMachine {
       if (group != null && outcome.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED) {
         outcome
             .setGeneration(group.row().getGeneration())
+            .setWork(group.row().hasWork())
             .setBornGeneration(group.row().getBornGeneration());
       }
       response.addOutcomes(outcome);
@@ -222,7 +223,9 @@ public final class ConsumerGroupMachine implements StateMachine {
       case UPDATE_TOPICS -> update(name, command.getUpdateTopics(), timeMs);
       case OPEN -> {
         ConsumerGroup group = existingOrNew(command, timeMs);
-        group.requireEmpty();
+        if (!group.row().hasWork()) { // The outcome tells a committer the kind.
+          group.requireEmpty();
+        }
         group.touch(timeMs);
         group.change(ConsumerGroupState.Builder::clearListsAllTopics);
         groups.put(name, group);
@@ -312,6 +315,9 @@ public final class ConsumerGroupMachine implements StateMachine {
     if (command.hasNoteTopics() || command.getJoin().hasKafka()) {
       var simple = KafkaGroup.newBuilder().setClassic(true);
       created.change(row -> row.setKafka(simple).setListsAllTopics(true));
+    }
+    if (command.getRestore().hasWork()) {
+      WorkGroups.become(created, command.getRestore().getWork());
     }
     created.skipTo(command.getGenerationMin(), timeMs);
     return created;

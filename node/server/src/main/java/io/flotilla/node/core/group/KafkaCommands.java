@@ -43,6 +43,10 @@ record KafkaCommands(ConsumerGroup group, Map<String, ConsumerGroup> all, GroupM
 
   /** Adds or changes a member that the coordinator assigns to: of gRPC, or of KIP-848. */
   static void join(ConsumerGroup group, JoinMember join, long timeMs) {
+    if (join.hasWork()) {
+      WorkGroups.join(group, join, timeMs);
+      return;
+    }
     requireOnly(group, join.hasKafka() ? CONSUMER : GRPC);
     if (!join.hasKafka()) {
       group.join(join, timeMs);
@@ -66,6 +70,7 @@ record KafkaCommands(ConsumerGroup group, Map<String, ConsumerGroup> all, GroupM
   }
 
   private static void requireOnly(ConsumerGroup group, String wanted) {
+    WorkGroups.requireNone(group.row());
     String present = !group.row().hasKafka() ? GRPC : group.isClassic() ? CLASSIC : CONSUMER;
     if (!group.members.isEmpty() && !present.equals(wanted)) {
       throw new FlotillaException(
@@ -164,6 +169,7 @@ record KafkaCommands(ConsumerGroup group, Map<String, ConsumerGroup> all, GroupM
 
   /** A topic that no member reads is then listed as left, from now on. */
   private void note(NoteTopics note, long timeMs) {
+    WorkGroups.requireNone(group.row());
     if (note.getWithoutMembers()) {
       group.requireEmpty();
     }

@@ -63,7 +63,7 @@ public final class SavedGroups {
           .setClassic(row.getKafka().getClassic())
           .setProtocolType(row.getKafka().getProtocolType());
     }
-    return saved.build();
+    return (row.hasWork() ? saved.setWork(row.getWork()) : saved).build();
   }
 
   /** The topics count as left from now on. Their offsets expire if no member reads them. */
@@ -81,6 +81,9 @@ public final class SavedGroups {
           row ->
               command.hasKafka() ? row.setKafka(command.getKafka()).setListsAllTopics(true) : row);
       group.addEvent(timeMs, "was restored from a backup");
+    }
+    if (command.hasWork() && group.members.isEmpty()) {
+      WorkGroups.become(group, command.getWork());
     }
     if (bytes == 0 || memory.mayRestore(group.row().getOwner(), bytes)) {
       memory.charge(group.row().getName(), group.row().getOwner(), bytes);

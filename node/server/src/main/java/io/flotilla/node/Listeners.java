@@ -9,6 +9,7 @@ import io.flotilla.node.grpc.GrpcServer;
 import io.flotilla.node.grpc.ServiceHealth;
 import io.flotilla.node.grpc.peer.BackupPeerService;
 import io.flotilla.node.grpc.peer.CoordinatorService;
+import io.flotilla.node.grpc.peer.LeaseService;
 import io.flotilla.node.grpc.peer.PeerService;
 import io.flotilla.node.model.IdentityCheck;
 import io.flotilla.node.security.NodeSecurity;
@@ -46,6 +47,7 @@ final class Listeners {
       PeerService peers, CoordinatorSet coordinators, Backups backups, Broker broker) {
     return List.of(
         new CoordinatorService(coordinators, broker.streams()),
+        new LeaseService(broker.dispatchers(), broker.streams()),
         peers,
         new BackupPeerService(backups));
   }

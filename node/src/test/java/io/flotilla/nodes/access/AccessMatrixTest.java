@@ -11,6 +11,7 @@ import io.flotilla.node.net.SenderHeaders;
 import io.flotilla.nodes.fixture.SecuredNodes;
 import io.flotilla.proto.internal.v1.BackupPeerServiceGrpc;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc;
+import io.flotilla.proto.internal.v1.LeaseServiceGrpc;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.AccessServiceGrpc;
@@ -23,6 +24,7 @@ import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.JoinServiceGrpc;
 import io.flotilla.proto.v1.OpenProducerRequest;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.flotilla.proto.v1.WorkServiceGrpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
@@ -78,6 +80,7 @@ class AccessMatrixTest {
           ConsumerServiceGrpc.getServiceDescriptor(),
           GroupConsumerServiceGrpc.getServiceDescriptor(),
           GroupAdminServiceGrpc.getServiceDescriptor(),
+          WorkServiceGrpc.getServiceDescriptor(),
           AdminServiceGrpc.getServiceDescriptor(),
           ClusterServiceGrpc.getServiceDescriptor(),
           JoinServiceGrpc.getServiceDescriptor(),
@@ -87,6 +90,7 @@ class AccessMatrixTest {
       List.of(
           BackupPeerServiceGrpc.getServiceDescriptor(),
           PeerServiceGrpc.getServiceDescriptor(),
+          LeaseServiceGrpc.getServiceDescriptor(),
           CoordinatorServiceGrpc.getServiceDescriptor());
 
   private static final Set<Status.Code> REFUSED =

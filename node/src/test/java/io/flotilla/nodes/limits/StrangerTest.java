@@ -15,6 +15,7 @@ import io.flotilla.nodes.fixture.SecuredNodes;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc;
 import io.flotilla.proto.internal.v1.HelloRequest;
 import io.flotilla.proto.internal.v1.HelloResponse;
+import io.flotilla.proto.internal.v1.LeaseServiceGrpc;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.internal.v1.ProposeMetadataRequest;
 import io.flotilla.proto.state.v1.MetadataCommand;
@@ -100,6 +101,7 @@ class StrangerTest {
       for (var service :
           List.of(
               PeerServiceGrpc.getServiceDescriptor(),
+              LeaseServiceGrpc.getServiceDescriptor(),
               CoordinatorServiceGrpc.getServiceDescriptor())) {
         for (var method : service.getMethods()) {
           String name = Objects.requireNonNull(method.getBareMethodName());

@@ -42,6 +42,9 @@ import io.flotilla.node.broker.topic.SelfDescription;
 import io.flotilla.node.broker.topic.TopicApi;
 import io.flotilla.node.broker.topic.TopicCalls;
 import io.flotilla.node.broker.topic.TopicsOnDemand;
+import io.flotilla.node.broker.work.Dispatchers;
+import io.flotilla.node.broker.work.WorkApi;
+import io.flotilla.node.broker.work.WorkContext;
 import io.flotilla.node.budget.Budget;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.metrics.NodeMeters;
@@ -94,6 +97,8 @@ public final class Broker {
   private final GroupApi groups;
   private final KafkaGroupApi kafkaGroups;
   private final MemberApi members;
+  private final WorkApi work;
+  private final Dispatchers dispatchers;
 
   public Broker(
       BrokerSettings settings,
@@ -175,7 +180,10 @@ public final class Broker {
     groups = new GroupApi(router, pages, groupCalls, offsets);
     kafkaGroups = new KafkaGroupApi(router, groupCalls, offsets, grouping.coordinators());
     members = new MemberApi(router, groupCalls, offsets, settings, traces);
-    cleaner = new OffsetCleaner(grouping, groupCalls, ownWork);
+    WorkContext forWork = new WorkContext(router, groupCalls, publish, quotas, settings, traces);
+    work = new WorkApi(forWork, pages, offsets);
+    dispatchers = new Dispatchers(forWork, offsets.local(), grouping.time(), budget);
+    cleaner = new OffsetCleaner(grouping, groupCalls, dispatchers::cleanUp, ownWork);
     unclaimedLag = new UnclaimedLag(grouping.coordinators(), router, offsets, ownWork);
   }
 
@@ -243,6 +251,15 @@ public final class Broker {
 
   public MemberApi members() {
     return members;
+  }
+
+  public WorkApi work() {
+    return work;
+  }
+
+  /** For the services between nodes. */
+  public Dispatchers dispatchers() {
+    return dispatchers;
   }
 
   /** The budget of this node's callers. Its threads end with the broker. */

@@ -20,6 +20,7 @@ import io.flotilla.proto.v1.JoinServiceGrpc;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.PublishStreamRequest;
 import io.flotilla.proto.v1.PublishStreamResponse;
+import io.flotilla.proto.v1.WorkServiceGrpc;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
@@ -109,6 +110,12 @@ final class ClientServices {
             unary(
                 GroupAdminServiceGrpc.getRemoveGroupMemberMethod(),
                 broker.groups()::removeGroupMember)),
+        service(
+            WorkServiceGrpc.getServiceDescriptor(),
+            exchange(WorkServiceGrpc.getWorkMethod(), broker.work()::work),
+            unary(WorkServiceGrpc.getListFailingMethod(), broker.work()::listFailing),
+            unary(WorkServiceGrpc.getRetryEventsMethod(), broker.work()::retryEvents),
+            unary(WorkServiceGrpc.getSkipEventsMethod(), broker.work()::skipEvents)),
         service(
             AccessServiceGrpc.getServiceDescriptor(),
             unary(AccessServiceGrpc.getWhoAmIMethod(), broker.access()::whoAmI),

@@ -43,6 +43,7 @@ import io.flotilla.proto.v1.EvictTopicRequest;
 import io.flotilla.proto.v1.FetchOffsetsRequest;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.ListBackupsRequest;
+import io.flotilla.proto.v1.ListFailingRequest;
 import io.flotilla.proto.v1.ListGroupsRequest;
 import io.flotilla.proto.v1.ListJoinTokensRequest;
 import io.flotilla.proto.v1.ListOffsetsRequest;
@@ -61,6 +62,8 @@ import io.flotilla.proto.v1.RemoveNodeRequest;
 import io.flotilla.proto.v1.ResetGroupRequest;
 import io.flotilla.proto.v1.RestoreClusterRequest;
 import io.flotilla.proto.v1.RestoreTopicRequest;
+import io.flotilla.proto.v1.RetryEventsRequest;
+import io.flotilla.proto.v1.SkipEventsRequest;
 import io.flotilla.proto.v1.StartBackupRequest;
 import io.flotilla.proto.v1.StopBackupRequest;
 import io.flotilla.proto.v1.SubscribeRequest;
@@ -89,9 +92,9 @@ final class Permissions {
   /** Requests that change something, for the audit log. */
   private static final Set<Class<?>> CHANGES = new HashSet<>();
 
-  /** Authorized by BatchRouting, FetchStreamCall and ConsumeCall. */
+  /** Authorized by BatchRouting, FetchStreamCall, ConsumeCall and WorkCall. */
   private static final Set<String> STREAMS =
-      Set.of("PublishStreamRequest", "FetchStreamRequest", "ConsumeRequest");
+      Set.of("PublishStreamRequest", "FetchStreamRequest", "ConsumeRequest", "WorkRequest");
 
   static {
     topic(PublishRequest.class, OPERATION_WRITE, r -> r.getTopic());
@@ -127,6 +130,13 @@ final class Permissions {
           caller.require(OPERATION_READ, RESOURCE_GROUP, r.getGroup());
           caller.require(OPERATION_READ, RESOURCE_TOPIC, r.getTopic());
         });
+    need(ListFailingRequest.class, (caller, r) -> requireWork(caller, r.getGroup(), r.getTopic()));
+    change(
+        RetryEventsRequest.class,
+        (caller, r) -> requireWork(caller, r.getGroup(), r.getSelection().getTopic()));
+    change(
+        SkipEventsRequest.class,
+        (caller, r) -> requireWork(caller, r.getGroup(), r.getSelection().getTopic()));
     change(
         RemoveGroupMemberRequest.class,
         (caller, r) -> caller.require(OPERATION_DELETE, RESOURCE_GROUP, r.getGroup()));
@@ -244,6 +254,14 @@ final class Permissions {
   private static void requireProducer(Caller caller, String name) {
     if (!name.isEmpty()) {
       caller.require(OPERATION_WRITE, RESOURCE_PRODUCER, name);
+    }
+  }
+
+  /** Without a topic, the call leaves out those that the caller may not read. */
+  private static void requireWork(Caller caller, String group, String topic) {
+    caller.require(OPERATION_READ, RESOURCE_GROUP, group);
+    if (!topic.isEmpty()) {
+      caller.require(OPERATION_READ, RESOURCE_TOPIC, topic);
     }
   }
 

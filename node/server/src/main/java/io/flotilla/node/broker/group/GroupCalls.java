@@ -20,12 +20,15 @@ import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.internal.v1.ReadGroupsResponse;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
+import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.OpenGroup;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
@@ -81,9 +84,12 @@ public final class GroupCalls {
    * with GROUP_NOT_FOUND if it may have been deleted.
    */
   CompletableFuture<ConsumerGroupOutcome> restore(
-      String group, long generation, RequestContext context) {
+      String group, OffsetState newest, RequestContext context) {
     ConsumerGroupCommand.Builder command = ConsumerGroupCommand.newBuilder().setGroup(group);
-    command.getRestoreBuilder().setGeneration(generation);
+    command.getRestoreBuilder().setGeneration(newest.getGeneration());
+    if (newest.hasWork()) {
+      command.getRestoreBuilder().getWorkBuilder().setUnordered(newest.getWork().getUnordered());
+    }
     return createAndPropose(command.build(), context);
   }
 
@@ -139,14 +145,7 @@ public final class GroupCalls {
    * not exist.
    */
   CompletableFuture<GroupSnapshot> read(String group, boolean members, RequestContext context) {
-    return read(
-            ReadGroupsRequest.newBuilder()
-                .setCoordinator(Coordinators.of(group))
-                .addNames(group)
-                .setMembers(members)
-                .setBrief(!members)
-                .build(),
-            context)
+    return read(named(group).setMembers(members).setBrief(!members).build(), context)
         .thenApply(
             groups -> {
               if (groups.isEmpty()) {
@@ -154,6 +153,26 @@ public final class GroupCalls {
               }
               return groups.get(0);
             });
+  }
+
+  /** A consumer group without its members. Fails with GROUP_NOT_FOUND if it does not exist. */
+  public CompletableFuture<ConsumerGroupState> state(String group, RequestContext context) {
+    return read(named(group).build(), context)
+        .thenApply(
+            found ->
+                GroupDescriber.state(found.stream().findAny().orElseThrow(() -> notFound(group))));
+  }
+
+  /** Which of these members a group has, by the hashes of their ids. */
+  public CompletableFuture<Set<Long>> presentMembers(
+      String group, List<Long> members, RequestContext context) {
+    return read(named(group).setBrief(true).addAllWantedMembers(members).build(), context)
+        .thenApply(
+            found -> found.isEmpty() ? Set.of() : Set.copyOf(found.get(0).getPresentMembersList()));
+  }
+
+  private static ReadGroupsRequest.Builder named(String group) {
+    return ReadGroupsRequest.newBuilder().setCoordinator(Coordinators.of(group)).addNames(group);
   }
 
   static FlotillaException notFound(String group) {

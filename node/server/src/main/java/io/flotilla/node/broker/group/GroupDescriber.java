@@ -67,6 +67,8 @@ record GroupDescriber(Router router, GroupCalls calls, OffsetRouting committedOf
         .setAssignor(named ? assignor : Assignor.ASSIGNOR_STICKY)
         .setKafkaProtocol(kafkaProtocol(state))
         .setKafkaAssignor(state.getKafka().getProtocol())
+        .setWork(state.hasWork())
+        .setUnordered(state.getWork().getUnordered())
         .setMemberCount(snapshot.getMemberCount())
         .setCreatedUnixMs(state.getCreatedUnixMs())
         .setCoordinatorNode(calls.leaderOf(Coordinators.of(state.getName())));
@@ -169,7 +171,8 @@ record GroupDescriber(Router router, GroupCalls calls, OffsetRouting committedOf
           String owner = owners.get(id);
           boolean isNew = discovered.contains(id);
           if (owner != null || isNew || !committed.getCommittedOffset().isEmpty()) {
-            boolean unread = snapshot.getMemberCount() > 0 && !read.contains(id.topicId());
+            boolean unread =
+                !state.hasWork() && snapshot.getMemberCount() > 0 && !read.contains(id.topicId());
             partitions.put(
                 id, GroupLag.partition(name(id, names), owner, unread, isNew, committed));
           }

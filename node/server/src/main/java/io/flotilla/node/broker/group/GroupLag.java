@@ -2,6 +2,7 @@ package io.flotilla.node.broker.group;
 
 import io.flotilla.node.broker.request.Messages;
 import io.flotilla.node.core.group.Discovery;
+import io.flotilla.node.core.log.WorkRows;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.PartitionId;
@@ -10,8 +11,10 @@ import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.OffsetMark;
 import io.flotilla.proto.state.v1.OffsetState;
+import io.flotilla.proto.state.v1.WorkState;
 import io.flotilla.proto.v1.GroupPartition;
 import io.flotilla.proto.v1.TopicPartition;
+import io.flotilla.proto.v1.WorkCounts;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -89,11 +92,28 @@ final class GroupLag {
       result
           .setCommittedOffset(committed.getOffset())
           .setCommittedUnixMs(committed.getCommittedUnixMs());
+      if (committed.hasWork()) {
+        result.setWork(counts(committed.getWork(), snapshot));
+      }
       lag(result, committed, snapshot);
     } else if (discovered) {
       lag(result, OffsetState.getDefaultInstance(), snapshot);
     }
     return result.build();
+  }
+
+  private static WorkCounts counts(WorkState work, OffsetSnapshot snapshot) {
+    return WorkCounts.newBuilder()
+        .setLeasedEvents(work.getLeasedEvents())
+        .setFailingEvents(work.getFailingEvents())
+        .setParkedEvents(work.getParkedEvents())
+        .setDeadLetteredEvents(work.getDeadLetteredEvents())
+        .setSkippedEvents(work.getSkippedEvents())
+        .setExpiredEvents(work.getExpiredEvents())
+        .setSupersededEvents(work.getSupersededEvents())
+        .setOldestOpenUnixMs(snapshot.getOldestOpenUnixMs())
+        .setObstacle(work.getProgress().getObstacle())
+        .build();
   }
 
   static OffsetState state(OffsetSnapshot snapshot) {
@@ -105,7 +125,11 @@ final class GroupLag {
     if (result.getUnread()) {
       return;
     }
-    long lag = events(committed.getOffset(), snapshot);
+    long lag =
+        committed.hasWork()
+            ? WorkRows.openEvents(
+                committed.getWork(), snapshot.getLogStartOffset(), snapshot.getEndOffset())
+            : events(committed.getOffset(), snapshot);
     result.setLagEvents(lag);
     long oldest = snapshot.getOldestUnprocessedUnixMs();
     if (lag > 0 && oldest > 0) {
@@ -136,7 +160,9 @@ final class GroupLag {
     }
     boolean silent = snapshot.getNowUnixMs() - committed.getCommittedUnixMs() > SILENT_MS_MAX;
     double consumed =
-        silent ? 0 : Math.max(0, committed.getOffset() - since.getOffset()) * MS_A_SECOND / ms;
+        silent
+            ? 0
+            : Math.max(0, WorkRows.settled(committed) - since.getOffset()) * MS_A_SECOND / ms;
     double published =
         Math.max(0, snapshot.getEndOffset() - since.getEndOffset()) * MS_A_SECOND / ms;
     result.setConsumedPerSecond(consumed).setPublishedPerSecond(published);

@@ -41,7 +41,7 @@ public final class JoinChecks {
   private JoinChecks() {}
 
   /** Validates the name of a consumer group. */
-  static void group(String name) {
+  public static void group(String name) {
     int bytes = name.getBytes(StandardCharsets.UTF_8).length;
     if (bytes < 1 || bytes > GROUP_BYTES_MAX) {
       throw FlotillaException.invalid(

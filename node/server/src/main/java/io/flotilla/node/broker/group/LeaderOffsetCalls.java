@@ -20,7 +20,6 @@ import io.flotilla.proto.internal.v1.ReadOffsetsResponse;
 import io.flotilla.proto.internal.v1.UpdateOffsetsRequest;
 import io.flotilla.proto.internal.v1.UpdateOffsetsResponse;
 import io.flotilla.proto.state.v1.AppendOutcome;
-import io.flotilla.proto.state.v1.ClaimOffset;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.types.v1.Position;
@@ -40,7 +39,8 @@ public record LeaderOffsetCalls(Router router, Time time) {
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaderOffsetCalls.class);
 
-  CompletableFuture<AppendOutcome> update(
+  /** Proposes a command. A claim first gets its start offset. */
+  public CompletableFuture<AppendOutcome> update(
       Partition partition, OffsetRouting.OffsetUpdate update, RequestContext context) {
     FeatureLevel.requireSeen(update.command(), router.image().featureLevel());
     Position initial = update.initial();
@@ -54,7 +54,8 @@ public record LeaderOffsetCalls(Router router, Time time) {
                     .committedOffsets()
                     .propose(
                         update.command().toBuilder()
-                            .setClaim(ClaimOffset.newBuilder().setInitialOffset(offset))
+                            .setClaim(
+                                update.command().getClaim().toBuilder().setInitialOffset(offset))
                             .build()),
             context.account());
   }
@@ -126,7 +127,8 @@ public record LeaderOffsetCalls(Router router, Time time) {
     }
   }
 
-  private Partition led(long partitionId) {
+  /** Throws unless this node leads the partition. */
+  public Partition led(long partitionId) {
     PartitionId id;
     try {
       id = PartitionId.of(partitionId);
@@ -217,10 +219,10 @@ public record LeaderOffsetCalls(Router router, Time time) {
         snapshot.setCommittedOffset(committed.toByteString());
       } else {
         snapshot.setCommittedOffset(committed.toBuilder().clearKafka().build().toByteString());
-        waiting(partition, committed.getOffset(), snapshot);
+        waiting(partition, request.getGroup(), committed, snapshot);
       }
     } else if (request.getDiscovered()) {
-      waiting(partition, 0, snapshot);
+      waiting(partition, request.getGroup(), OffsetState.getDefaultInstance(), snapshot);
     }
     return snapshot.build();
   }
@@ -228,9 +230,14 @@ public record LeaderOffsetCalls(Router router, Time time) {
   /**
    * If the event cannot be read, the call does not fail. The lag is then reported in offsets only.
    */
-  private static void waiting(Partition partition, long offset, OffsetSnapshot.Builder snapshot) {
+  private static void waiting(
+      Partition partition, String group, OffsetState row, OffsetSnapshot.Builder snapshot) {
+    long offset = row.getOffset();
     try {
-      Waiting waiting = partition.committedOffsets().waitingFrom(offset);
+      if (row.hasWork()) {
+        snapshot.setOldestOpenUnixMs(partition.committedOffsets().waitingFrom(offset).appendMs());
+      }
+      Waiting waiting = partition.committedOffsets().waitingFor(group, row);
       snapshot
           .setWaitingOffset(Math.min(waiting.offset(), snapshot.getEndOffset()))
           .setOldestUnprocessedUnixMs(waiting.appendMs());

@@ -18,6 +18,7 @@ import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.task.TaskThread;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -52,6 +53,12 @@ public final class OffsetCleaner implements AutoCloseable {
 
   private record Found(Partition partition, OffsetState committed) {}
 
+  /** Gets the committed offset of each work group, at each check. */
+  public interface WorkGroups {
+    void cleanUp(Partition partition, String group, OffsetState row);
+  }
+
+  private final WorkGroups workGroups;
   private final PartitionSet partitions;
   private final GroupCalls groups;
   private final Duration retention;
@@ -61,7 +68,9 @@ public final class OffsetCleaner implements AutoCloseable {
       new TaskThread("flotilla-offsets", "could not clean up committed offsets; retrying");
   private String firstGroup = ""; // of the next check; confined to the thread
 
-  public OffsetCleaner(GroupDependencies node, GroupCalls groups, Executor ownWork) {
+  public OffsetCleaner(
+      GroupDependencies node, GroupCalls groups, WorkGroups workGroups, Executor ownWork) {
+    this.workGroups = workGroups;
     this.partitions = node.partitions();
     this.groups = groups;
     this.retention = node.offsetRetention();
@@ -139,23 +148,33 @@ public final class OffsetCleaner implements AutoCloseable {
       }
       for (Found found : offsets) {
         int topicId = found.partition().id().topicId();
-        boolean unread = withMembers.contains(name) && !names(state.getTopicsList(), topicId);
+        boolean unread =
+            !state.hasWork()
+                && withMembers.contains(name)
+                && !names(state.getTopicsList(), topicId);
         found.partition().committedOffsets().setUnread(name, unread);
         if (found.committed().getGeneration() < state.getBornGeneration()) {
           delete(name, found, YOUNG);
         } else if (hasExpired(state, withMembers.contains(name), topicId)) {
           delete(name, found, retention);
+        } else if (found.committed().hasWork()) {
+          workGroups.cleanUp(found.partition(), name, found.committed());
         }
       }
     }
   }
 
   private void restoreOrDelete(String group, List<Found> offsets, RequestContext context) {
-    long generation =
-        offsets.stream().mapToLong(found -> found.committed().getGeneration()).max().orElseThrow();
+    OffsetState newest =
+        offsets.stream()
+            .map(Found::committed)
+            .max(
+                Comparator.comparingLong(OffsetState::getGeneration)
+                    .thenComparing(OffsetState::hasWork))
+            .orElseThrow();
     var unused =
         groups
-            .restore(group, generation, context)
+            .restore(group, newest, context)
             .whenCompleteAsync(
                 (outcome, fault) -> {
                   if (fault == null) {
@@ -172,7 +191,8 @@ public final class OffsetCleaner implements AutoCloseable {
 
   /** Without members, only Kafka clients make a group list the topics of their commits. */
   static boolean hasExpired(ConsumerGroupState group, boolean hasMembers, int topicId) {
-    return (hasMembers || group.getListsAllTopics())
+    return !group.hasWork()
+        && (hasMembers || group.getListsAllTopics())
         && !names(group.getTopicsList(), topicId)
         && !names(group.getLeftList(), topicId);
   }

@@ -7,6 +7,7 @@ import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.GroupKinds;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.OffsetSnapshot;
@@ -61,7 +62,11 @@ public record OffsetRequests(Router router, OffsetRouting committedOffsets, Grou
     }
     return groups
         .open(request.getGroup(), context)
-        .thenApply(generations -> new Opened(all, generations))
+        .thenApply(
+            generations ->
+                generations.getWork()
+                    ? Opened.without(all, GroupKinds.isWorkGroup(request.getGroup()))
+                    : new Opened(all, generations))
         .exceptionally(fault -> Opened.without(all, StatusMapper.rejection(fault)))
         .thenCompose(open -> commit(request, open.wanted, open.generations, context));
   }

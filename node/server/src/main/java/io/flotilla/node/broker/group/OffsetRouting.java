@@ -22,6 +22,7 @@ import io.flotilla.proto.internal.v1.UpdateOffsetsRequest;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.OffsetCommand;
+import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Position;
 import io.flotilla.retry.ErrorClass;
@@ -65,11 +66,12 @@ public record OffsetRouting(Router router, LeaderOffsetCalls local) {
           : new Result(null, StatusMapper.rejection(fault));
     }
 
-    /** Throws the failure, if there is one. */
-    void require() {
+    /** Returns the outcome, or throws the failure. */
+    public AppendOutcome require() {
       if (failure != null) {
         throw failure;
       }
+      return requireNonNull(outcome);
     }
 
     /** Whether the result is final, so that a retry would return the same. */
@@ -137,6 +139,24 @@ public record OffsetRouting(Router router, LeaderOffsetCalls local) {
         .thenApply(GroupDescriber::state)
         .thenCompose(state -> read(request(state).setLinearizable(true).build(), ids, context))
         .exceptionally(OffsetRouting::noneOfNoGroup);
+  }
+
+  /** A linearizable read of the committed offsets that a group has. Fails if a partition does. */
+  public CompletableFuture<Map<PartitionId, OffsetState>> rows(
+      ConsumerGroupState group, Collection<PartitionId> ids, RequestContext context) {
+    return read(request(group).setLinearizable(true).build(), ids, context)
+        .thenApply(
+            all -> {
+              Map<PartitionId, OffsetState> rows = new HashMap<>();
+              all.forEach(
+                  (id, one) -> {
+                    if (one.hasFailure()) {
+                      throw StatusMapper.fromFailure(one.getFailure());
+                    }
+                    rows.put(id, GroupLag.state(one));
+                  });
+              return rows;
+            });
   }
 
   /** A consumer group that does not exist has no committed offsets. */

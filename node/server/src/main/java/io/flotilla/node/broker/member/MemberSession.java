@@ -24,6 +24,9 @@ import io.flotilla.proto.internal.v1.SessionRelease;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Position;
+import io.flotilla.proto.types.v1.StartFrom;
+import io.flotilla.proto.v1.Joined;
 import io.flotilla.retry.Backoff;
 import io.flotilla.retry.ErrorClass;
 import io.grpc.stub.StreamObserver;
@@ -40,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * pending messages: released partitions, or the member's leave request. Confined to the member's
  * serial executor.
  */
-final class MemberSession {
+public final class MemberSession {
 
   private static final Backoff PAUSE = new Backoff(40, 500);
 
@@ -53,7 +56,7 @@ final class MemberSession {
   private static final long PARTITION_BYTES = 1 << 10;
 
   /** Receives the session's notifications on the member's node, on the serial executor. */
-  interface Listener {
+  public interface Listener {
     /** Called on the first join, and after each change of the coordinator's leader. */
     void joined(SessionJoined as);
 
@@ -90,7 +93,7 @@ final class MemberSession {
   /**
    * @param fresh true for a new membership, false for a resumed one
    */
-  MemberSession(
+  public MemberSession(
       String group,
       JoinMember member,
       boolean fresh,
@@ -110,7 +113,7 @@ final class MemberSession {
     this.listener = listener;
   }
 
-  void open(Caller caller) {
+  public void open(Caller caller) {
     followRules(caller);
     open();
   }
@@ -141,8 +144,34 @@ final class MemberSession {
     }
   }
 
-  boolean isPermitted(Caller caller) {
+  public boolean isPermitted(Caller caller) {
     return JoinChecks.isPermitted(group, member.getTopicsList(), caller);
+  }
+
+  /** Whether it is for a new membership, which has not begun yet. */
+  public boolean isFresh() {
+    return fresh;
+  }
+
+  /** What the member is told of its membership. */
+  public static Joined describe(SessionJoined as) {
+    return ConsumeResponses.joined(as).getJoined();
+  }
+
+  /**
+   * Where a group begins without a committed offset. A claim can be late, for example in an offline
+   * or denied topic. It must skip no events.
+   *
+   * @param sinceMs when the group first subscribed to the topic
+   */
+  public static Position start(Position from, boolean discovered, long sinceMs) {
+    if (discovered) {
+      return Position.newBuilder().setKind(StartFrom.START_FROM_EARLIEST).build();
+    } else if (from.getKind() != StartFrom.START_FROM_LATEST) {
+      return from;
+    }
+    long named = from.getTimeUnixMs() == 0 ? Long.MAX_VALUE : from.getTimeUnixMs();
+    return from.toBuilder().setTimeUnixMs(Math.min(named, sinceMs)).build();
   }
 
   private void open() {
@@ -227,7 +256,7 @@ final class MemberSession {
    *
    * @param done runs after the removal; on a timeout, the listener's {@code over} is called instead
    */
-  void leave(Runnable done) {
+  public void leave(Runnable done) {
     if (closed || whenLeft != null) {
       return;
     }
@@ -255,7 +284,7 @@ final class MemberSession {
   }
 
   /** Stops serving the member on this node. A leave that is in progress continues. */
-  void close() {
+  public void close() {
     if (!closed && whenLeft == null) {
       end();
     }

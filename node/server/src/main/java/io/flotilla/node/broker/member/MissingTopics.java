@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 /**
  * Topics that a member subscribes to and that do not exist, such as a misspelled name. Stateless.
  */
-final class MissingTopics {
+public final class MissingTopics {
 
   private static final int LISTED_MAX = 10;
 
@@ -29,7 +29,7 @@ final class MissingTopics {
    *
    * @param caller sees only the names of topics that it is permitted to see
    */
-  static CompletableFuture<Missing> of(
+  public static CompletableFuture<Missing> of(
       List<String> wanted, Router router, Caller caller, Executor executor) {
     Missing missing = among(known(router, caller), wanted);
     return missing.getTopicsCount() == 0

@@ -16,9 +16,6 @@ import java.util.Set;
  */
 final class OffsetCommands {
 
-  private static final Position EARLIEST =
-      Position.newBuilder().setKind(StartFrom.START_FROM_EARLIEST).build();
-
   private final String group;
   private final Position from;
   private final Set<PartitionId> lost = new HashSet<>();
@@ -48,16 +45,7 @@ final class OffsetCommands {
     return new OffsetRouting.OffsetUpdate(
         one.id(),
         command(one).setClaim(ClaimOffset.getDefaultInstance()).build(),
-        one.discovered() || lost.contains(one.id()) ? EARLIEST : start(one));
-  }
-
-  /** A claim can be late, for example in an offline or denied topic. It must skip no events. */
-  private Position start(HeldPartition one) {
-    if (from.getKind() != StartFrom.START_FROM_LATEST) {
-      return from;
-    }
-    long named = from.getTimeUnixMs() == 0 ? Long.MAX_VALUE : from.getTimeUnixMs();
-    return from.toBuilder().setTimeUnixMs(Math.min(named, one.sinceMs())).build();
+        MemberSession.start(from, one.discovered() || lost.contains(one.id()), one.sinceMs()));
   }
 
   OffsetRouting.OffsetUpdate commit(HeldPartition one, long offset) {

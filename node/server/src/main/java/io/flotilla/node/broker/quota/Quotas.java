@@ -30,6 +30,7 @@ public final class Quotas {
           "Fetch", Limit.READ_RATE,
           "FetchStream", Limit.READ_RATE,
           "Subscribe", Limit.READ_RATE,
+          "Work", Limit.READ_RATE,
           "Consume", Limit.READ_RATE);
 
   /** A fixed retry delay, since it is unknown when another stream will end. */
@@ -70,7 +71,8 @@ public final class Quotas {
     Usage usage = enter(user);
     context.account().whenEnded(usage.calls::decrementAndGet);
     long requests = Limit.REQUEST_RATE.of(user, rights);
-    if (requests > 0 && !method.equals("Consume")) { // A delayed member would lose its partitions.
+    // A delayed member would lose its partitions, or its leases.
+    if (requests > 0 && !method.equals("Consume") && !method.equals("Work")) {
       refuseIfDelayed(Limit.REQUEST_RATE, usage, rights, usage.requests.takeOneOrDelayMs(requests));
     }
     if (!unary) {
@@ -85,6 +87,16 @@ public final class Quotas {
     ByteRate bytes = new ByteRate(limit, unary, caller, usage, access);
     bytes.rejectUnaryInDebt();
     return bytes;
+  }
+
+  /** A meter for what an open stream publishes besides, until that stream ends. */
+  public QuotaMeter publishes(RequestContext context) {
+    if (context.caller().rights().isEmpty()) {
+      return QuotaMeter.NONE;
+    }
+    Usage usage = enter(context.caller().name());
+    context.account().whenEnded(usage.calls::decrementAndGet);
+    return new ByteRate(Limit.PUBLISH_RATE, false, context.caller(), usage, access);
   }
 
   private static void refuseIfDelayed(

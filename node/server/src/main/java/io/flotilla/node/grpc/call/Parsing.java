@@ -84,7 +84,8 @@ public final class Parsing {
   private static int bytesMax(MethodDescriptor<?, ?> method) {
     return switch (String.valueOf(method.getBareMethodName())) {
       case "Publish", "PublishStream" -> Integer.MAX_VALUE;
-      case "CreateTopics", "DeleteTopics", "CreateUser", "AlterUser", "Consume" -> LIST_BYTES_MAX;
+      case "CreateTopics", "DeleteTopics", "CreateUser", "AlterUser", "Consume", "Work" ->
+          LIST_BYTES_MAX;
       default -> isBetweenNodes(method) ? Integer.MAX_VALUE : REQUEST_BYTES_MAX;
     };
   }

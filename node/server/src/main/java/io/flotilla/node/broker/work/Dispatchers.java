@@ -1,0 +1,78 @@
+package io.flotilla.node.broker.work;
+
+import io.flotilla.node.broker.group.LeaderOffsetCalls;
+import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.broker.stream.AdmittedStream;
+import io.flotilla.node.broker.stream.RequestStream;
+import io.flotilla.node.budget.Budget;
+import io.flotilla.node.coordinator.GroupTime;
+import io.flotilla.node.core.log.WorkChanges;
+import io.flotilla.node.partition.Partition;
+import io.flotilla.proto.internal.v1.LeaseEventsRequest;
+import io.flotilla.proto.internal.v1.LeaseEventsResponse;
+import io.flotilla.proto.internal.v1.ReadFailingRequest;
+import io.flotilla.proto.internal.v1.ReadFailingResponse;
+import io.flotilla.proto.state.v1.OffsetState;
+import io.flotilla.task.Slots;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The dispatchers of the partitions that this node leads: one for each work group that has workers
+ * or leases there. Thread-safe.
+ */
+public final class Dispatchers {
+  /** Keys may take the heap divided by this, and so may decoded batches. */
+  private static final int HEAP_SHARE = 20;
+
+  private record Key(Partition partition, String group) {}
+
+  final WorkContext node;
+  final GroupTime time;
+  final Budget budget;
+  final Slots keyBytes = new Slots(Runtime.getRuntime().maxMemory() / HEAP_SHARE);
+  final Slots eventBytes = new Slots(Runtime.getRuntime().maxMemory() / HEAP_SHARE);
+  private final LeaderOffsetCalls offsets;
+  private final Map<Key, RunningDispatcher> running = new ConcurrentHashMap<>();
+
+  public Dispatchers(WorkContext node, LeaderOffsetCalls offsets, GroupTime time, Budget budget) {
+    this.node = node;
+    this.offsets = offsets;
+    this.time = time;
+    this.budget = budget;
+  }
+
+  LeaderOffsetCalls offsets() {
+    return offsets;
+  }
+
+  /** Serves the stream of a worker's node. */
+  public RequestStream<LeaseEventsRequest> lease(AdmittedStream<LeaseEventsResponse> stream) {
+    return new LeaseCall(this, stream).begin();
+  }
+
+  /** Serves a node that lists failing events. */
+  public CompletableFuture<ReadFailingResponse> read(
+      ReadFailingRequest request, RequestContext context) {
+    return FailingReader.read(
+        offsets.led(request.getPartitionId()), request, node.settings().limits(), context);
+  }
+
+  /**
+   * @param user who pays for a new dispatcher's memory and CPU time; empty without a login
+   */
+  RunningDispatcher of(Partition partition, String group, String user) {
+    Key key = new Key(partition, group);
+    return running.computeIfAbsent(
+        key, any -> new RunningDispatcher(this, partition, group, user, () -> running.remove(key)));
+  }
+
+  /** Ends the leases and settles the removed events of a group that may have no worker. */
+  public void cleanUp(Partition partition, String group, OffsetState row) {
+    if (row.getWork().getLeasedEvents() > 0
+        || WorkChanges.hasExpired(row, partition.logStartOffset())) {
+      of(partition, group, "").wake();
+    }
+  }
+}

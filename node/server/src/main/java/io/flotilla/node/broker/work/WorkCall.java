@@ -1,0 +1,485 @@
+package io.flotilla.node.broker.work;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.common.collect.Lists;
+import io.flotilla.node.broker.group.JoinChecks;
+import io.flotilla.node.broker.member.MemberSession;
+import io.flotilla.node.broker.member.MissingTopics;
+import io.flotilla.node.broker.request.EventTraces;
+import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.node.broker.stream.AdmittedStream;
+import io.flotilla.node.broker.stream.CallThreads;
+import io.flotilla.node.broker.stream.CallThreads.Alarm;
+import io.flotilla.node.broker.stream.OpenStreams;
+import io.flotilla.node.broker.stream.RequestStream;
+import io.flotilla.node.broker.stream.StreamCall;
+import io.flotilla.node.budget.Pool;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.core.queue.AckId;
+import io.flotilla.node.core.queue.WorkerWindow;
+import io.flotilla.node.model.FeatureLevel;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.internal.v1.Answer;
+import io.flotilla.proto.internal.v1.AnswerKind;
+import io.flotilla.proto.internal.v1.GrantedEvent;
+import io.flotilla.proto.internal.v1.LeaseEventsRequest;
+import io.flotilla.proto.internal.v1.SessionAssignment;
+import io.flotilla.proto.internal.v1.SessionJoined;
+import io.flotilla.proto.state.v1.JoinMember;
+import io.flotilla.proto.state.v1.WorkKind;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.StartFrom;
+import io.flotilla.proto.v1.AckIds;
+import io.flotilla.proto.v1.AckResult;
+import io.flotilla.proto.v1.GoAway;
+import io.flotilla.proto.v1.JoinGroup;
+import io.flotilla.proto.v1.JoinWork;
+import io.flotilla.proto.v1.Joined;
+import io.flotilla.proto.v1.LeasedEvent;
+import io.flotilla.proto.v1.LeasedEvents;
+import io.flotilla.proto.v1.WorkRequest;
+import io.flotilla.proto.v1.WorkResponse;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A worker's Work stream. It joins the group, and connects the worker to its {@link WorkerWindow}.
+ * It takes events only while the transport is ready and the user is within its quota. Answers are
+ * never delayed. Runs entirely on its serial executor.
+ */
+final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<WorkRequest> {
+  /** With this much queued for the transport, no request is read. */
+  private static final int BEHIND_BYTES_PAUSE = 1 << 20;
+
+  /** More answers without a result than a worker can have leases. */
+  private static final int PENDING_MAX = 3 * WorkChecks.IDS_MAX;
+
+  /** The estimated heap of a lease, and of an answer with its reason. */
+  private static final long HELD_BYTES = 200;
+
+  private static final long PENDING_BYTES = 400;
+
+  /** How long a worker that leaves waits for the results of its answers. */
+  private static final long LEAVE_MS_MAX = 10_000;
+
+  /** How long the first response waits for the start offsets to be stored. */
+  private static final long START_MS_MAX = 3_000;
+
+  private static final long CUT_OFF_GRACE_MS = 1_000;
+
+  private final WorkContext node;
+  private @Nullable Joining worker;
+  private Alarm timeout = () -> {};
+  private @Nullable Joined unsentJoined;
+  private boolean hasTopics;
+  private boolean requested;
+  private boolean flushDue;
+  private boolean leaves;
+  private boolean closed;
+  private @Nullable FlotillaException ending; // after GoAway: the error that ends the stream
+  private long chargedBytes;
+
+  /** What exists from the join on. */
+  private final class Joining implements WorkerWindow.Output, MemberSession.Listener {
+    final JoinWork join;
+    final WorkerWindow window;
+    final LeaderLinks links;
+    final DeadLetters deadLetters;
+    @Nullable MemberSession session;
+    private boolean isMember;
+
+    Joining(JoinWork join) {
+      this.join = join;
+      this.window =
+          new WorkerWindow(Math.max(1, join.getConcurrency()), join.getResumeCount(), this);
+      this.links =
+          new LeaderLinks(
+              node, join, window, context, serial, WorkCall.this::flushSoon, WorkCall.this::cutOff);
+      this.deadLetters = new DeadLetters(node, join, context, serial);
+    }
+
+    void enter(JoinGroup wanted) {
+      if (closed) {
+        return;
+      }
+      JoinMember.Builder member =
+          JoinChecks.member(wanted, context.host(), context.caller().owner()).toBuilder();
+      member.getWorkBuilder().setUnordered(join.getUnordered());
+      boolean fresh = wanted.getSessionToken().isEmpty();
+      session =
+          new MemberSession(
+              wanted.getGroup(),
+              member.build(),
+              fresh,
+              context,
+              node.router(),
+              node.groups(),
+              serial,
+              this);
+      session.open(context.caller());
+    }
+
+    @Override
+    public void joined(SessionJoined as) {
+      links.joined(as);
+      if (!isMember) {
+        isMember = true;
+        unsentJoined = MemberSession.describe(as);
+      }
+    }
+
+    @Override
+    public void assigned(SessionAssignment assignment) {
+      if (!hasTopics) {
+        hasTopics = true;
+        setTimeout(START_MS_MAX, WorkCall.this::sendJoined);
+        if (WorkChecks.asMember(join).getStart().getKind() == StartFrom.START_FROM_EARLIEST
+            || !join.getSessionToken().isEmpty()) {
+          sendJoined();
+        }
+      }
+      links.assigned(assignment);
+      flushSoon();
+    }
+
+    @Override
+    public void forbidden() {
+      goAway(OpenStreams.LOST);
+    }
+
+    @Override
+    public void over(FlotillaException why) {
+      if (!isMember
+          && why.reason() == ErrorReason.ERROR_REASON_MEMBER_FENCED
+          && session != null
+          && !session.isFresh()) {
+        enter(WorkChecks.asMember(join).toBuilder().clearSessionToken().build());
+      } else {
+        fail(why);
+      }
+    }
+
+    @Override
+    public void toLeader(LeaseEventsRequest request) {
+      links.send(request);
+    }
+
+    @Override
+    public void leased(long partitionId, List<GrantedEvent> events) {
+      TopicInfo topic = links.topic(partitionId);
+      LeasedEvents.Builder delivery = LeasedEvents.newBuilder();
+      for (GrantedEvent event : events) {
+        AckId id = AckId.of(partitionId, event.getLease());
+        if (event.getDeadLetter()) {
+          deadLetters.publish(id, topic, event, answer -> answered(id, answer));
+        } else {
+          delivery.addEvents(
+              LeasedEvent.newBuilder()
+                  .setAckId(id.text())
+                  .setTopic(topic.name())
+                  .setReceived(event.getEvent())
+                  .setDeliveryAttempt(event.getDeliveries() + 1)
+                  .build());
+        }
+      }
+      if (delivery.getEventsCount() > 0) {
+        var received = Lists.transform(delivery.getEventsList(), LeasedEvent::getReceived);
+        EventTraces.delivered(node.traces(), topic.name(), join.getGroup(), received);
+        send(WorkResponse.newBuilder().setDelivery(delivery));
+      }
+    }
+
+    private void answered(AckId deadLetter, Answer.Builder answer) {
+      window.answer(deadLetter, answer, false, LeaderLinks.nowMs());
+      flushSoon();
+    }
+
+    @Override
+    public void results(List<AckId> ids, boolean accepted) {
+      String why = "the lease has ended, or is not this worker's; the answer has changed nothing";
+      result(
+          Lists.transform(ids, AckId::text),
+          accepted ? null : new FlotillaException(ErrorReason.ERROR_REASON_LEASE_EXPIRED, why));
+    }
+
+    @Override
+    public void expired(List<AckId> ids) {
+      var texts = ids.stream().filter(id -> !deadLetters.has(id)).map(AckId::text).toList();
+      if (!texts.isEmpty()) {
+        send(WorkResponse.newBuilder().setExpired(AckIds.newBuilder().addAllAckIds(texts)));
+      }
+    }
+  }
+
+  WorkCall(WorkContext node, AdmittedStream<WorkResponse> stream) {
+    super(stream);
+    this.node = node;
+  }
+
+  RequestStream<WorkRequest> begin() {
+    register();
+    serial.execute(
+        () -> {
+          keepAlive(WorkResponse::getDefaultInstance);
+          setTimeout(node.settings().calls().firstMessageMax().toMillis(), this::joined);
+          requestNext();
+        });
+    return this;
+  }
+
+  private Joining joined() {
+    if (worker == null) {
+      throw FlotillaException.invalid("the first request must be join, and must come at once");
+    }
+    return worker;
+  }
+
+  private void setTimeout(long ms, Runnable task) {
+    timeout.cancel();
+    timeout = CallThreads.after(ms, serial, task);
+  }
+
+  @Override
+  public void onNext(WorkRequest request) {
+    serial.execute(
+        () -> {
+          requested = false;
+          if (!closed && !leaves) {
+            take(request);
+          }
+          requestNext();
+          flushSoon();
+        });
+  }
+
+  /** Answers are read once the worker's partitions are known. */
+  private void requestNext() {
+    if (!requested
+        && !writer.ended()
+        && writer.bytesBehind() < BEHIND_BYTES_PAUSE
+        && (worker == null || hasTopics)) {
+      requested = true;
+      transport.request(1);
+    }
+  }
+
+  @Override
+  public void onCompleted() {
+    serial.execute(this::leave);
+  }
+
+  private void take(WorkRequest request) {
+    switch (request.getRequestCase()) {
+      case JOIN -> join(request.getJoin());
+      case ACK ->
+          answer(request.getAck().getAckIdsList(), WorkChecks.answer(AnswerKind.ANSWER_KIND_ACK));
+      case NACK -> answer(request.getNack().getAckIdsList(), WorkChecks.nack(request.getNack()));
+      case RELEASE ->
+          answer(
+              request.getRelease().getAckIdsList(),
+              WorkChecks.answer(AnswerKind.ANSWER_KIND_RELEASE));
+      case LEAVE -> leave();
+      case REQUEST_NOT_SET -> throw FlotillaException.invalid("the request is empty");
+    }
+  }
+
+  private void join(JoinWork join) {
+    if (worker != null) {
+      throw FlotillaException.invalid("join may come only once");
+    }
+    WorkChecks.join(join);
+    JoinGroup wanted = WorkChecks.asMember(join);
+    JoinChecks.authorize(wanted, context.caller());
+    JoinMember kind = JoinMember.newBuilder().setWork(WorkKind.getDefaultInstance()).build();
+    FeatureLevel.require(kind, node.router().image().featureLevel());
+    Joining joining = new Joining(join);
+    worker = joining;
+    join.getInProgressList()
+        .forEach(id -> joining.window.resume(requireNonNull(AckId.parse(id)), LeaderLinks.nowMs()));
+    var unused =
+        joining
+            .deadLetters
+            .check()
+            .whenComplete(
+                (checked, fault) ->
+                    serial.execute(
+                        fault == null ? () -> joining.enter(wanted) : () -> fail(fault)));
+  }
+
+  private void answer(List<String> texts, Answer.Builder answer) {
+    Joining mine = joined();
+    if (texts.isEmpty() || texts.size() > WorkChecks.IDS_MAX) {
+      throw FlotillaException.invalid(
+          "ack_ids must be 1 to " + WorkChecks.IDS_MAX + ", were " + texts.size());
+    }
+    if (mine.window.pending() + texts.size() > PENDING_MAX) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_STREAM_LIMIT,
+          "more than " + PENDING_MAX + " answers have no result yet: answer each event once");
+    }
+    List<String> invalid = new ArrayList<>();
+    List<AckId> foreign = new ArrayList<>();
+    long nowMs = LeaderLinks.nowMs();
+    for (String text : texts) {
+      AckId id = AckId.parse(text);
+      if (id == null) {
+        invalid.add(text);
+      } else if (!mine.deadLetters.has(id) && mine.links.has(id.partitionId())) {
+        mine.window.answer(id, answer, true, nowMs);
+      } else {
+        mine.window.forget(id);
+        foreign.add(id);
+      }
+    }
+    if (!foreign.isEmpty()) {
+      mine.results(foreign, false);
+    }
+    if (!invalid.isEmpty()) {
+      result(invalid, FlotillaException.invalid("these texts are no ack ids of a delivery"));
+    }
+  }
+
+  private void result(List<String> ids, @Nullable FlotillaException failure) {
+    AckResult.Builder result = AckResult.newBuilder().addAllAckIds(ids);
+    send(
+        WorkResponse.newBuilder()
+            .setResult(
+                failure == null ? result : result.setFailure(StatusMapper.toFailure(failure))));
+  }
+
+  private void send(WorkResponse.Builder response) {
+    sendJoined();
+    writer.send(response.build());
+  }
+
+  private void sendJoined() {
+    Joined joined = unsentJoined;
+    unsentJoined = null;
+    if (joined == null) {
+      return;
+    }
+    writer.send(WorkResponse.newBuilder().setJoined(joined).build());
+    if (!joined.getResumed()) {
+      var unused =
+          MissingTopics.of(joined().join.getTopicsList(), node.router(), context.caller(), serial)
+              .thenAcceptAsync(
+                  missing -> {
+                    if (missing.getTopicsCount() > 0) {
+                      send(WorkResponse.newBuilder().setMissing(missing));
+                    }
+                  },
+                  serial);
+    }
+  }
+
+  /** Runs after the tasks that are already queued, so that their messages are sent together. */
+  private void flushSoon() {
+    if (!flushDue) {
+      flushDue = true;
+      serial.execute(this::pump);
+    }
+  }
+
+  @Override
+  protected void pump() {
+    flushDue = false;
+    writer.drain();
+    requestNext();
+    Joining mine = worker;
+    if (mine == null || closed) {
+      return;
+    }
+    if (hasTopics && unsentJoined != null && mine.links.areAttached()) {
+      sendJoined();
+    }
+    boolean takes = unsentJoined == null && writer.ready() && throttle.allows();
+    int takesMax = charged.holdsMost(Pool.HEAP) ? 1 : WorkerWindow.TAKES_MAX;
+    mine.window.flush(takes ? takesMax : 0, LeaderLinks.nowMs());
+    long bytes = mine.window.held() * HELD_BYTES + mine.window.pending() * PENDING_BYTES;
+    charged.add(bytes - chargedBytes);
+    chargedBytes = bytes;
+    if (mine.window.held() == 0 && mine.window.isQuiet() && (leaves || ending != null)) {
+      finish();
+    }
+  }
+
+  /** Its leases would block their keys until they expire. Another node may reach the leader. */
+  private void cutOff(String why) {
+    goAway(GoAway.newBuilder().setMessage(why).setGraceMs(CUT_OFF_GRACE_MS).build());
+  }
+
+  @Override
+  protected void goAway(GoAway goAway) {
+    if (closed || leaves || ending != null) {
+      return;
+    }
+    send(WorkResponse.newBuilder().setGoAway(goAway));
+    ending = OpenStreams.end(goAway);
+    if (worker == null || !hasTopics) {
+      finish();
+    } else {
+      worker.window.stop();
+      setTimeout(goAway.getGraceMs(), this::finish);
+      flushSoon();
+    }
+  }
+
+  private void leave() {
+    if (closed || leaves) {
+      return;
+    }
+    leaves = true;
+    ending = null;
+    if (worker == null) {
+      complete();
+    } else {
+      worker.window.leave(worker.deadLetters::has, LeaderLinks.nowMs());
+      setTimeout(LEAVE_MS_MAX, this::finish);
+      flushSoon();
+    }
+  }
+
+  /** Ends the stream. The worker stays a member, unless it has left or has lost its permissions. */
+  private void finish() {
+    MemberSession session = worker == null ? null : worker.session;
+    FlotillaException why = ending;
+    if (closed) {
+      return;
+    }
+    if (session != null && (leaves || !session.isPermitted(context.caller()))) {
+      session.leave(writer::complete);
+      cleanUp();
+      if (why != null) {
+        writer.fail(why);
+      }
+    } else if (why == null) {
+      complete();
+    } else {
+      fail(why);
+    }
+  }
+
+  @Override
+  protected void cancelled() {
+    if (leaves && worker != null && !closed) { // Its last answers are still applied.
+      writer.cancelled();
+    } else {
+      super.cancelled();
+    }
+  }
+
+  @Override
+  protected void cleanUp() {
+    closed = true;
+    timeout.cancel();
+    unregister();
+    if (worker != null) {
+      worker.links.close();
+      if (worker.session != null) {
+        worker.session.close();
+      }
+    }
+  }
+}

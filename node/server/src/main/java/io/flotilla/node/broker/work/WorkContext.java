@@ -1,0 +1,17 @@
+package io.flotilla.node.broker.work;
+
+import io.flotilla.node.broker.group.GroupCalls;
+import io.flotilla.node.broker.publish.PublishApi;
+import io.flotilla.node.broker.quota.Quotas;
+import io.flotilla.node.broker.request.BrokerSettings;
+import io.flotilla.node.router.Router;
+import io.flotilla.node.trace.Traces;
+
+/** The node's components that the calls of work groups need. Immutable. */
+public record WorkContext(
+    Router router,
+    GroupCalls groups,
+    PublishApi publish,
+    Quotas quotas,
+    BrokerSettings settings,
+    Traces traces) {}

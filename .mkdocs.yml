@@ -111,12 +111,14 @@ nav:
       - internals/ratis.md
       - internals/kafka.md
       - internals/backup.md
+      - internals/work-groups.md
       - Decisions:
           - Overview: internals/decisions/README.md
           - internals/decisions/raft.md
           - internals/decisions/storage.md
           - internals/decisions/clocks.md
           - internals/decisions/groups.md
+          - internals/decisions/queues.md
           - internals/decisions/client.md
           - internals/decisions/broker.md
           - internals/decisions/backup.md

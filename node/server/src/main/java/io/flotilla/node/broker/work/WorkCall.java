@@ -2,12 +2,8 @@ package io.flotilla.node.broker.work;
 
 import static java.util.Objects.requireNonNull;
 
-import com.google.common.collect.Lists;
 import io.flotilla.node.broker.group.JoinChecks;
 import io.flotilla.node.broker.member.MemberSession;
-import io.flotilla.node.broker.member.MissingTopics;
-import io.flotilla.node.broker.request.EventTraces;
-import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.broker.stream.AdmittedStream;
 import io.flotilla.node.broker.stream.CallThreads;
 import io.flotilla.node.broker.stream.CallThreads.Alarm;
@@ -30,14 +26,9 @@ import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.state.v1.WorkKind;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.StartFrom;
-import io.flotilla.proto.v1.AckIds;
-import io.flotilla.proto.v1.AckResult;
 import io.flotilla.proto.v1.GoAway;
 import io.flotilla.proto.v1.JoinGroup;
 import io.flotilla.proto.v1.JoinWork;
-import io.flotilla.proto.v1.Joined;
-import io.flotilla.proto.v1.LeasedEvent;
-import io.flotilla.proto.v1.LeasedEvents;
 import io.flotilla.proto.v1.WorkRequest;
 import io.flotilla.proto.v1.WorkResponse;
 import java.util.ArrayList;
@@ -70,9 +61,9 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
   private static final long CUT_OFF_GRACE_MS = 1_000;
 
   private final WorkContext node;
+  private final WorkResponses responses;
   private @Nullable Joining worker;
   private Alarm timeout = () -> {};
-  private @Nullable Joined unsentJoined;
   private boolean hasTopics;
   private boolean requested;
   private boolean flushDue;
@@ -126,7 +117,7 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
       links.joined(as);
       if (!isMember) {
         isMember = true;
-        unsentJoined = MemberSession.describe(as);
+        responses.joined(join, as);
       }
     }
 
@@ -134,10 +125,10 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
     public void assigned(SessionAssignment assignment) {
       if (!hasTopics) {
         hasTopics = true;
-        setTimeout(START_MS_MAX, WorkCall.this::sendJoined);
+        setTimeout(START_MS_MAX, responses::sendJoined);
         if (WorkChecks.asMember(join).getStart().getKind() == StartFrom.START_FROM_EARLIEST
             || !join.getSessionToken().isEmpty()) {
-          sendJoined();
+          responses.sendJoined();
         }
       }
       links.assigned(assignment);
@@ -169,26 +160,14 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
     @Override
     public void leased(long partitionId, List<GrantedEvent> events) {
       TopicInfo topic = links.topic(partitionId);
-      LeasedEvents.Builder delivery = LeasedEvents.newBuilder();
       for (GrantedEvent event : events) {
-        AckId id = AckId.of(partitionId, event.getLease());
         if (event.getDeadLetter()) {
+          AckId id = AckId.of(partitionId, event.getLease());
           deadLetters.publish(id, topic, event, answer -> answered(id, answer));
-        } else {
-          delivery.addEvents(
-              LeasedEvent.newBuilder()
-                  .setAckId(id.text())
-                  .setTopic(topic.name())
-                  .setReceived(event.getEvent())
-                  .setDeliveryAttempt(event.getDeliveries() + 1)
-                  .build());
         }
       }
-      if (delivery.getEventsCount() > 0) {
-        var received = Lists.transform(delivery.getEventsList(), LeasedEvent::getReceived);
-        EventTraces.delivered(node.traces(), topic.name(), join.getGroup(), received);
-        send(WorkResponse.newBuilder().setDelivery(delivery));
-      }
+      responses.deliver(
+          topic, partitionId, events.stream().filter(one -> !one.getDeadLetter()).toList());
     }
 
     private void answered(AckId deadLetter, Answer.Builder answer) {
@@ -198,24 +177,19 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
 
     @Override
     public void results(List<AckId> ids, boolean accepted) {
-      String why = "the lease has ended, or is not this worker's; the answer has changed nothing";
-      result(
-          Lists.transform(ids, AckId::text),
-          accepted ? null : new FlotillaException(ErrorReason.ERROR_REASON_LEASE_EXPIRED, why));
+      responses.results(ids, accepted);
     }
 
     @Override
     public void expired(List<AckId> ids) {
-      var texts = ids.stream().filter(id -> !deadLetters.has(id)).map(AckId::text).toList();
-      if (!texts.isEmpty()) {
-        send(WorkResponse.newBuilder().setExpired(AckIds.newBuilder().addAllAckIds(texts)));
-      }
+      responses.expired(ids.stream().filter(id -> !deadLetters.has(id)).toList());
     }
   }
 
   WorkCall(WorkContext node, AdmittedStream<WorkResponse> stream) {
     super(stream);
     this.node = node;
+    this.responses = new WorkResponses(node, context, writer, serial);
   }
 
   RequestStream<WorkRequest> begin() {
@@ -333,45 +307,12 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
         foreign.add(id);
       }
     }
-    if (!foreign.isEmpty()) {
-      mine.results(foreign, false);
-    }
-    if (!invalid.isEmpty()) {
-      result(invalid, FlotillaException.invalid("these texts are no ack ids of a delivery"));
-    }
-  }
-
-  private void result(List<String> ids, @Nullable FlotillaException failure) {
-    AckResult.Builder result = AckResult.newBuilder().addAllAckIds(ids);
-    send(
-        WorkResponse.newBuilder()
-            .setResult(
-                failure == null ? result : result.setFailure(StatusMapper.toFailure(failure))));
-  }
-
-  private void send(WorkResponse.Builder response) {
-    sendJoined();
-    writer.send(response.build());
-  }
-
-  private void sendJoined() {
-    Joined joined = unsentJoined;
-    unsentJoined = null;
-    if (joined == null) {
-      return;
-    }
-    writer.send(WorkResponse.newBuilder().setJoined(joined).build());
-    if (!joined.getResumed()) {
-      var unused =
-          MissingTopics.of(joined().join.getTopicsList(), node.router(), context.caller(), serial)
-              .thenAcceptAsync(
-                  missing -> {
-                    if (missing.getTopicsCount() > 0) {
-                      send(WorkResponse.newBuilder().setMissing(missing));
-                    }
-                  },
-                  serial);
-    }
+    responses.results(foreign, false);
+    responses.result(
+        invalid,
+        invalid.isEmpty()
+            ? null
+            : FlotillaException.invalid("these texts are no ack ids of a delivery"));
   }
 
   /** Runs after the tasks that are already queued, so that their messages are sent together. */
@@ -391,10 +332,10 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
     if (mine == null || closed) {
       return;
     }
-    if (hasTopics && unsentJoined != null && mine.links.areAttached()) {
-      sendJoined();
+    if (hasTopics && responses.holdsJoined() && mine.links.areAttached()) {
+      responses.sendJoined();
     }
-    boolean takes = unsentJoined == null && writer.ready() && throttle.allows();
+    boolean takes = !responses.holdsJoined() && writer.ready() && throttle.allows();
     int takesMax = charged.holdsMost(Pool.HEAP) ? 1 : WorkerWindow.TAKES_MAX;
     mine.window.flush(takes ? takesMax : 0, LeaderLinks.nowMs());
     long bytes = mine.window.held() * HELD_BYTES + mine.window.pending() * PENDING_BYTES;
@@ -415,7 +356,7 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
     if (closed || leaves || ending != null) {
       return;
     }
-    send(WorkResponse.newBuilder().setGoAway(goAway));
+    responses.send(WorkResponse.newBuilder().setGoAway(goAway));
     ending = OpenStreams.end(goAway);
     if (worker == null || !hasTopics) {
       finish();

@@ -1,6 +1,5 @@
 package io.flotilla.node.core.log;
 
-import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.store.WriteBatch;
@@ -214,7 +213,9 @@ public final class WorkChanges {
     SortedSet<Long> offsets = new TreeSet<>(command.getOffsetsList());
     if (command.hasParkedFromOffset()) {
       var failing = rows.failing(command.getParkedFromOffset(), RESOLVED_MAX);
-      offsets.addAll(Maps.filterValues(failing, Attempts::getParked).keySet());
+      failing.entrySet().stream()
+          .filter(one -> one.getValue().getParked())
+          .forEach(one -> offsets.add(one.getKey()));
       if (failing.size() == RESOLVED_MAX) {
         outcome.setNextOffset(failing.lastKey() + 1);
       }

@@ -17,6 +17,7 @@ import com.tngtech.archunit.junit.ArchTests;
  * 5  broker                               → membership, router, partition, controller, coordinator
  * 4  membership | backup                  → router; backup also → backup.save, backup.restore
  * 4  router                               → partition, controller, raft
+ * 3  queue                                → core; no threads, no clocks, no Raft
  * 3  coordinator                          → partition
  * 3  partition | controller               → raft, core images and readers, store
  * 3  backup.save | backup.restore         → backup.format → core, bucket; no threads, no Raft

@@ -78,6 +78,24 @@ final class LayerRules {
                       + "|util\\.concurrent\\..*|io\\.(?!IOException).*|nio\\.(file|channels)\\..*"
                       + "|security\\.(?!MessageDigest|NoSuchAlgorithm).*|lang\\.Thread)"));
 
+  /** The simulation runs the dispatcher and the worker's window. */
+  @ArchTest
+  static final ArchRule workGroupsAreDecidedWithoutThreadsAndClocks =
+      noClasses()
+          .that(resideInAPackage(NODE + ".queue.."))
+          .should()
+          .dependOnClassesThat(
+              resideInAnyPackage(
+                  RAFT,
+                  PARTITION,
+                  CONTROLLER,
+                  COORDINATOR,
+                  ROUTER,
+                  ABOVE_ROUTER,
+                  NODE,
+                  "java.time..",
+                  "java.util.concurrent.."));
+
   @ArchTest
   static final ArchRule theCoreDoesNotAskForTheTime =
       noClasses()

@@ -1,7 +1,7 @@
 package io.flotilla.node.coordinator;
 
 import io.flotilla.node.core.group.GroupImage;
-import io.flotilla.node.core.queue.Hashes;
+import io.flotilla.node.queue.Hashes;
 import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.state.v1.ConsumerGroupState;

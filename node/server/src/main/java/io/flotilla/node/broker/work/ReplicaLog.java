@@ -2,10 +2,10 @@ package io.flotilla.node.broker.work;
 
 import io.flotilla.node.core.log.WorkRows;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
-import io.flotilla.node.core.queue.WorkLog;
 import io.flotilla.node.partition.NotLoaded;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.ReadResult;
+import io.flotilla.node.queue.WorkLog;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.task.Slots;

@@ -1,6 +1,5 @@
 package io.flotilla.node.broker.work;
 
-import static java.util.Objects.requireNonNull;
 
 import io.flotilla.node.broker.group.JoinChecks;
 import io.flotilla.node.broker.member.MemberSession;
@@ -11,15 +10,10 @@ import io.flotilla.node.broker.stream.OpenStreams;
 import io.flotilla.node.broker.stream.RequestStream;
 import io.flotilla.node.broker.stream.StreamCall;
 import io.flotilla.node.budget.Pool;
-import io.flotilla.node.core.metadata.TopicInfo;
-import io.flotilla.node.core.queue.AckId;
-import io.flotilla.node.core.queue.WorkerWindow;
 import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.proto.internal.v1.Answer;
+import io.flotilla.node.queue.WorkerWindow;
 import io.flotilla.proto.internal.v1.AnswerKind;
-import io.flotilla.proto.internal.v1.GrantedEvent;
-import io.flotilla.proto.internal.v1.LeaseEventsRequest;
 import io.flotilla.proto.internal.v1.SessionAssignment;
 import io.flotilla.proto.internal.v1.SessionJoined;
 import io.flotilla.proto.state.v1.JoinMember;
@@ -31,8 +25,6 @@ import io.flotilla.proto.v1.JoinGroup;
 import io.flotilla.proto.v1.JoinWork;
 import io.flotilla.proto.v1.WorkRequest;
 import io.flotilla.proto.v1.WorkResponse;
-import java.util.ArrayList;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,14 +36,6 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
   /** With this much queued for the transport, no request is read. */
   private static final int BEHIND_BYTES_PAUSE = 1 << 20;
 
-  /** More answers without a result than a worker can have leases. */
-  private static final int PENDING_MAX = 3 * WorkChecks.IDS_MAX;
-
-  /** The estimated heap of a lease, and of an answer with its reason. */
-  private static final long HELD_BYTES = 200;
-
-  private static final long PENDING_BYTES = 400;
-
   /** How long a worker that leaves waits for the results of its answers. */
   private static final long LEAVE_MS_MAX = 10_000;
 
@@ -62,7 +46,8 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
 
   private final WorkContext node;
   private final WorkResponses responses;
-  private @Nullable Joining worker;
+  private @Nullable ServedWorker worker;
+  private @Nullable MemberSession session;
   private Alarm timeout = () -> {};
   private boolean hasTopics;
   private boolean requested;
@@ -72,23 +57,15 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
   private @Nullable FlotillaException ending; // after GoAway: the error that ends the stream
   private long chargedBytes;
 
-  /** What exists from the join on. */
-  private final class Joining implements WorkerWindow.Output, MemberSession.Listener {
-    final JoinWork join;
-    final WorkerWindow window;
-    final LeaderLinks links;
-    final DeadLetters deadLetters;
-    @Nullable MemberSession session;
+  /** Joins the group, and handles the coordinator's messages. */
+  private final class Membership implements MemberSession.Listener {
+    private final JoinWork join;
+    private final LeaderLinks links;
     private boolean isMember;
 
-    Joining(JoinWork join) {
-      this.join = join;
-      this.window =
-          new WorkerWindow(Math.max(1, join.getConcurrency()), join.getResumeCount(), this);
-      this.links =
-          new LeaderLinks(
-              node, join, window, context, serial, WorkCall.this::flushSoon, WorkCall.this::cutOff);
-      this.deadLetters = new DeadLetters(node, join, context, serial);
+    Membership(ServedWorker served) {
+      this.join = served.join;
+      this.links = served.links;
     }
 
     void enter(JoinGroup wanted) {
@@ -151,39 +128,6 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
         fail(why);
       }
     }
-
-    @Override
-    public void toLeader(LeaseEventsRequest request) {
-      links.send(request);
-    }
-
-    @Override
-    public void leased(long partitionId, List<GrantedEvent> events) {
-      TopicInfo topic = links.topic(partitionId);
-      for (GrantedEvent event : events) {
-        if (event.getDeadLetter()) {
-          AckId id = AckId.of(partitionId, event.getLease());
-          deadLetters.publish(id, topic, event, answer -> answered(id, answer));
-        }
-      }
-      responses.deliver(
-          topic, partitionId, events.stream().filter(one -> !one.getDeadLetter()).toList());
-    }
-
-    private void answered(AckId deadLetter, Answer.Builder answer) {
-      window.answer(deadLetter, answer, false, LeaderLinks.nowMs());
-      flushSoon();
-    }
-
-    @Override
-    public void results(List<AckId> ids, boolean accepted) {
-      responses.results(ids, accepted);
-    }
-
-    @Override
-    public void expired(List<AckId> ids) {
-      responses.expired(ids.stream().filter(id -> !deadLetters.has(id)).toList());
-    }
   }
 
   WorkCall(WorkContext node, AdmittedStream<WorkResponse> stream) {
@@ -203,7 +147,7 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
     return this;
   }
 
-  private Joining joined() {
+  private ServedWorker joined() {
     if (worker == null) {
       throw FlotillaException.invalid("the first request must be join, and must come at once");
     }
@@ -248,12 +192,16 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
     switch (request.getRequestCase()) {
       case JOIN -> join(request.getJoin());
       case ACK ->
-          answer(request.getAck().getAckIdsList(), WorkChecks.answer(AnswerKind.ANSWER_KIND_ACK));
-      case NACK -> answer(request.getNack().getAckIdsList(), WorkChecks.nack(request.getNack()));
+          joined()
+              .answer(
+                  request.getAck().getAckIdsList(), WorkChecks.answer(AnswerKind.ANSWER_KIND_ACK));
+      case NACK ->
+          joined().answer(request.getNack().getAckIdsList(), WorkChecks.nack(request.getNack()));
       case RELEASE ->
-          answer(
-              request.getRelease().getAckIdsList(),
-              WorkChecks.answer(AnswerKind.ANSWER_KIND_RELEASE));
+          joined()
+              .answer(
+                  request.getRelease().getAckIdsList(),
+                  WorkChecks.answer(AnswerKind.ANSWER_KIND_RELEASE));
       case LEAVE -> leave();
       case REQUEST_NOT_SET -> throw FlotillaException.invalid("the request is empty");
     }
@@ -268,51 +216,17 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
     JoinChecks.authorize(wanted, context.caller());
     JoinMember kind = JoinMember.newBuilder().setWork(WorkKind.getDefaultInstance()).build();
     FeatureLevel.require(kind, node.router().image().featureLevel());
-    Joining joining = new Joining(join);
-    worker = joining;
-    join.getInProgressList()
-        .forEach(id -> joining.window.resume(requireNonNull(AckId.parse(id)), LeaderLinks.nowMs()));
+    worker =
+        new ServedWorker(node, join, context, serial, responses, this::flushSoon, this::cutOff);
+    Membership membership = new Membership(worker);
     var unused =
-        joining
+        worker
             .deadLetters
             .check()
             .whenComplete(
                 (checked, fault) ->
                     serial.execute(
-                        fault == null ? () -> joining.enter(wanted) : () -> fail(fault)));
-  }
-
-  private void answer(List<String> texts, Answer.Builder answer) {
-    Joining mine = joined();
-    if (texts.isEmpty() || texts.size() > WorkChecks.IDS_MAX) {
-      throw FlotillaException.invalid(
-          "ack_ids must be 1 to " + WorkChecks.IDS_MAX + ", were " + texts.size());
-    }
-    if (mine.window.pending() + texts.size() > PENDING_MAX) {
-      throw new FlotillaException(
-          ErrorReason.ERROR_REASON_STREAM_LIMIT,
-          "more than " + PENDING_MAX + " answers have no result yet: answer each event once");
-    }
-    List<String> invalid = new ArrayList<>();
-    List<AckId> foreign = new ArrayList<>();
-    long nowMs = LeaderLinks.nowMs();
-    for (String text : texts) {
-      AckId id = AckId.parse(text);
-      if (id == null) {
-        invalid.add(text);
-      } else if (!mine.deadLetters.has(id) && mine.links.has(id.partitionId())) {
-        mine.window.answer(id, answer, true, nowMs);
-      } else {
-        mine.window.forget(id);
-        foreign.add(id);
-      }
-    }
-    responses.results(foreign, false);
-    responses.result(
-        invalid,
-        invalid.isEmpty()
-            ? null
-            : FlotillaException.invalid("these texts are no ack ids of a delivery"));
+                        fault == null ? () -> membership.enter(wanted) : () -> fail(fault)));
   }
 
   /** Runs after the tasks that are already queued, so that their messages are sent together. */
@@ -328,7 +242,7 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
     flushDue = false;
     writer.drain();
     requestNext();
-    Joining mine = worker;
+    ServedWorker mine = worker;
     if (mine == null || closed) {
       return;
     }
@@ -338,7 +252,7 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
     boolean takes = !responses.holdsJoined() && writer.ready() && throttle.allows();
     int takesMax = charged.holdsMost(Pool.HEAP) ? 1 : WorkerWindow.TAKES_MAX;
     mine.window.flush(takes ? takesMax : 0, LeaderLinks.nowMs());
-    long bytes = mine.window.held() * HELD_BYTES + mine.window.pending() * PENDING_BYTES;
+    long bytes = mine.heldBytes();
     charged.add(bytes - chargedBytes);
     chargedBytes = bytes;
     if (mine.window.held() == 0 && mine.window.isQuiet() && (leaves || ending != null)) {
@@ -384,7 +298,6 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
 
   /** Ends the stream. The worker stays a member, unless it has left or has lost its permissions. */
   private void finish() {
-    MemberSession session = worker == null ? null : worker.session;
     FlotillaException why = ending;
     if (closed) {
       return;
@@ -418,9 +331,9 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
     unregister();
     if (worker != null) {
       worker.links.close();
-      if (worker.session != null) {
-        worker.session.close();
-      }
+    }
+    if (session != null) {
+      session.close();
     }
   }
 }

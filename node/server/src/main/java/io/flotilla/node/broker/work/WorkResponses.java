@@ -8,8 +8,8 @@ import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.broker.stream.StreamWriter;
 import io.flotilla.node.core.metadata.TopicInfo;
-import io.flotilla.node.core.queue.AckId;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.queue.AckId;
 import io.flotilla.proto.internal.v1.GrantedEvent;
 import io.flotilla.proto.internal.v1.SessionJoined;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -101,6 +101,9 @@ final class WorkResponses {
   }
 
   void results(List<AckId> ids, boolean accepted) {
+    if (ids.isEmpty()) {
+      return;
+    }
     String why = "the lease has ended, or is not this worker's; the answer has changed nothing";
     result(
         Lists.transform(ids, AckId::text),
@@ -108,9 +111,6 @@ final class WorkResponses {
   }
 
   void result(List<String> ids, @Nullable FlotillaException failure) {
-    if (ids.isEmpty()) {
-      return;
-    }
     AckResult.Builder result = AckResult.newBuilder().addAllAckIds(ids);
     if (failure != null) {
       result.setFailure(StatusMapper.toFailure(failure));

@@ -1,4 +1,4 @@
-package io.flotilla.node.core.queue;
+package io.flotilla.node.queue;
 
 import io.flotilla.proto.internal.v1.Offer;
 import java.util.Collection;

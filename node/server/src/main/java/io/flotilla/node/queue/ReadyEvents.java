@@ -1,4 +1,4 @@
-package io.flotilla.node.core.queue;
+package io.flotilla.node.queue;
 
 import io.flotilla.proto.state.v1.Attempts;
 import io.flotilla.proto.state.v1.Lease;

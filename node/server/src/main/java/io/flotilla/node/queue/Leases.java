@@ -1,4 +1,4 @@
-package io.flotilla.node.core.queue;
+package io.flotilla.node.queue;
 
 import io.flotilla.proto.internal.v1.Answer;
 import io.flotilla.proto.internal.v1.AnswerKind;

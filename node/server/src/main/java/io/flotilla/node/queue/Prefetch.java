@@ -1,4 +1,4 @@
-package io.flotilla.node.core.queue;
+package io.flotilla.node.queue;
 
 /**
  * How many events a worker should have beyond its concurrency: those that it finishes while the

@@ -1,4 +1,4 @@
-package io.flotilla.node.core.queue;
+package io.flotilla.node.queue;
 
 import io.flotilla.node.core.log.WorkChanges;
 import io.flotilla.proto.state.v1.OffsetRange;

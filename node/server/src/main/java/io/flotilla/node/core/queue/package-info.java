@@ -1,9 +1,0 @@
-/**
- * The decisions of work groups. {@link io.flotilla.node.core.queue.WorkDispatcher} leases a
- * partition's events, on its leader. {@link io.flotilla.node.core.queue.WorkerWindow} asks for
- * them, on a worker's node. Neither has a thread or a clock, so the simulation runs the same code.
- */
-@NullMarked
-package io.flotilla.node.core.queue;
-
-import org.jspecify.annotations.NullMarked;

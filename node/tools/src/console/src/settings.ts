@@ -24,6 +24,7 @@ export const SETTINGS: Setting[] = [
   { name: 'compress', kind: 'boolean', text: 'The leader compresses batches that arrive uncompressed: true, false' },
   { name: 'message.bytes.max', kind: 'bytes', text: 'Largest event, or record batch of a Kafka client: 100KiB', unset: 'batch.max-bytes' },
   { name: 'retention.paused', kind: 'boolean', text: 'No events are removed; a restore sets it: true, false' },
+  { name: 'schedule.paused', kind: 'boolean', text: 'Scheduled events wait; a restore may set it: true, false', unset: 'false' },
   { name: 'backup', kind: 'boolean', text: 'The cluster’s backup includes the topic; set at creation', fixed: true },
 ];
 

@@ -121,6 +121,11 @@ public final class FlotillaClient implements AutoCloseable {
     return parts.worker(options);
   }
 
+  /** Returns the API that publishes events later. */
+  public Scheduler scheduler() {
+    return parts.scheduler();
+  }
+
   /** Returns the API that manages topics and the cluster. */
   public Admin admin() {
     return parts.admin();

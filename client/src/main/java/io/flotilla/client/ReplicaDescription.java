@@ -1,5 +1,7 @@
 package io.flotilla.client;
 
+import java.time.Duration;
+
 /**
  * One replica of a partition, as its node sees it.
  *
@@ -14,6 +16,8 @@ package io.flotilla.client;
  * @param appliedIndex the Raft index it has applied
  * @param storedBytes bytes of the events that it keeps on its disk, after compression
  * @param evictedBytes bytes of the events that are only in the backup's bucket
+ * @param scheduledEvents how many scheduled events wait
+ * @param scheduledOverdue how long the first of them has been due; zero while a restore fills it
  */
 public record ReplicaDescription(
     String topic,
@@ -26,7 +30,9 @@ public record ReplicaDescription(
     long lagEvents,
     long appliedIndex,
     long storedBytes,
-    long evictedBytes) {
+    long evictedBytes,
+    long scheduledEvents,
+    Duration scheduledOverdue) {
 
   /** The fields of version 0.1. */
   public ReplicaDescription(
@@ -51,7 +57,9 @@ public record ReplicaDescription(
         lagEvents,
         appliedIndex,
         storedBytes,
-        0);
+        0,
+        0,
+        Duration.ZERO);
   }
 
   /** The role of a replica in its Raft group. */

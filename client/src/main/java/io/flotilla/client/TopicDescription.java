@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param storedBytes the sum of its partitions' sizes; null if sizes were not requested, or if one
  *     is not known
  * @param restore the id of the {@link Restore} that fills it; empty: it is open
+ * @param scheduledEvents how many scheduled events wait; 0 if sizes were not requested
  */
 public record TopicDescription(
     String name,
@@ -32,7 +33,8 @@ public record TopicDescription(
     TopicSettings ownSettings,
     List<Integer> earlierPartitionCounts,
     @Nullable Long storedBytes,
-    String restore) {
+    String restore,
+    long scheduledEvents) {
 
   public TopicDescription {
     partitions = List.copyOf(partitions);
@@ -62,7 +64,8 @@ public record TopicDescription(
         ownSettings,
         earlierPartitionCounts,
         storedBytes,
-        "");
+        "",
+        0);
   }
 
   /** Whether every partition has a leader; false in lists, which do not include partitions. */

@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  *     stay readable. 0 to 100 years, or {@link #FOREVER}; not with compaction or without backup
  * @param localBytes likewise, as long as this many bytes of a partition remain on each replica; 0
  *     to 1 PiB, or {@link #UNLIMITED}
+ * @param schedulePaused while true, scheduled events wait even when they are due. A restore sets it
+ *     if it brings such events back
  * @param kafka what Kafka clients have set and expect to read back, by Kafka's names; it has no
  *     effect. In a change, an empty value removes an entry
  */
@@ -44,6 +46,7 @@ public record TopicSettings(
     @Nullable Boolean retentionPaused,
     @Nullable Duration localTime,
     @Nullable Long localBytes,
+    @Nullable Boolean schedulePaused,
     Map<String, String> kafka) {
 
   /** No time limit: events are not deleted, or not compacted, because of their age. */
@@ -70,7 +73,8 @@ public record TopicSettings(
     BACKUP,
     RETENTION_PAUSED,
     LOCAL_TIME,
-    LOCAL_BYTES
+    LOCAL_BYTES,
+    SCHEDULE_PAUSED
   }
 
   public TopicSettings {
@@ -94,6 +98,7 @@ public record TopicSettings(
         compactionLagMax,
         compactionDirtyPercent,
         tombstoneRetention,
+        null,
         null,
         null,
         null,
@@ -155,6 +160,10 @@ public record TopicSettings(
     return with(Name.LOCAL_BYTES, bytes);
   }
 
+  public TopicSettings withSchedulePaused(boolean paused) {
+    return with(Name.SCHEDULE_PAUSED, paused);
+  }
+
   /** Whether old events leave the nodes' disks once the backup has them. */
   public boolean tiered() {
     return (localTime != null && !localTime.isNegative())
@@ -176,6 +185,7 @@ public record TopicSettings(
         changed == Name.RETENTION_PAUSED ? (Boolean) value : retentionPaused,
         changed == Name.LOCAL_TIME ? (Duration) value : localTime,
         changed == Name.LOCAL_BYTES ? (Long) value : localBytes,
+        changed == Name.SCHEDULE_PAUSED ? (Boolean) value : schedulePaused,
         kafka);
   }
 
@@ -200,6 +210,7 @@ public record TopicSettings(
       case RETENTION_PAUSED -> retentionPaused;
       case LOCAL_TIME -> localTime;
       case LOCAL_BYTES -> localBytes;
+      case SCHEDULE_PAUSED -> schedulePaused;
     };
   }
 }

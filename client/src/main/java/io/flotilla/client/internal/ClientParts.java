@@ -6,6 +6,7 @@ import io.flotilla.client.GroupConsumer;
 import io.flotilla.client.GroupOptions;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerOptions;
+import io.flotilla.client.Scheduler;
 import io.flotilla.client.SkippedEvents;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
@@ -13,6 +14,7 @@ import io.flotilla.client.WorkOptions;
 import io.flotilla.client.Worker;
 import io.flotilla.client.internal.admin.AccessCalls;
 import io.flotilla.client.internal.admin.AdminCalls;
+import io.flotilla.client.internal.admin.ScheduleCalls;
 import io.flotilla.client.internal.connection.ClusterConnection;
 import io.flotilla.client.internal.group.FetchGroupConsumer;
 import io.flotilla.client.internal.publish.BatchingProducer;
@@ -50,6 +52,10 @@ public final class ClientParts implements AutoCloseable {
 
   public Admin admin() {
     return admin;
+  }
+
+  public Scheduler scheduler() {
+    return new ScheduleCalls(cluster.calls(), admin.timeout());
   }
 
   public Access access() {

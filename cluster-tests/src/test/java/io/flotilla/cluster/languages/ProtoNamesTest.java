@@ -12,6 +12,7 @@ import io.flotilla.proto.v1.BackupServiceOuterClass;
 import io.flotilla.proto.v1.ClusterServiceOuterClass;
 import io.flotilla.proto.v1.GroupService;
 import io.flotilla.proto.v1.JoinServiceOuterClass;
+import io.flotilla.proto.v1.ScheduleServiceOuterClass;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -103,6 +104,7 @@ class ProtoNamesTest {
         Stream.of(
                 AccessServiceOuterClass.getDescriptor(),
                 BackupServiceOuterClass.getDescriptor(),
+                ScheduleServiceOuterClass.getDescriptor(),
                 ClusterServiceOuterClass.getDescriptor(),
                 GroupService.getDescriptor(),
                 JoinServiceOuterClass.getDescriptor())

@@ -11,6 +11,7 @@ import io.flotilla.node.grpc.peer.BackupPeerService;
 import io.flotilla.node.grpc.peer.CoordinatorService;
 import io.flotilla.node.grpc.peer.LeaseService;
 import io.flotilla.node.grpc.peer.PeerService;
+import io.flotilla.node.grpc.peer.SchedulePeerService;
 import io.flotilla.node.model.IdentityCheck;
 import io.flotilla.node.security.NodeSecurity;
 import io.grpc.BindableService;
@@ -49,6 +50,7 @@ final class Listeners {
         new CoordinatorService(coordinators, broker.streams()),
         new LeaseService(broker.dispatchers(), broker.streams()),
         peers,
+        new SchedulePeerService(broker.leaderSchedules()),
         new BackupPeerService(backups));
   }
 

@@ -1,5 +1,7 @@
 package io.flotilla.nodes.access;
 
+import static io.flotilla.nodes.access.MatrixServices.FOR_CLIENTS;
+import static io.flotilla.nodes.access.MatrixServices.FOR_NODES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,25 +11,12 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.net.SenderHeaders;
 import io.flotilla.nodes.fixture.SecuredNodes;
-import io.flotilla.proto.internal.v1.BackupPeerServiceGrpc;
-import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc;
-import io.flotilla.proto.internal.v1.LeaseServiceGrpc;
-import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.AccessServiceGrpc;
-import io.flotilla.proto.v1.AdminServiceGrpc;
-import io.flotilla.proto.v1.BackupServiceGrpc;
-import io.flotilla.proto.v1.ClusterServiceGrpc;
-import io.flotilla.proto.v1.ConsumerServiceGrpc;
-import io.flotilla.proto.v1.GroupAdminServiceGrpc;
-import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
-import io.flotilla.proto.v1.JoinServiceGrpc;
 import io.flotilla.proto.v1.OpenProducerRequest;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
-import io.flotilla.proto.v1.WorkServiceGrpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionRequest;
@@ -72,26 +61,6 @@ import org.junit.jupiter.api.io.TempDir;
 class AccessMatrixTest {
 
   private static final String TABLE = "/access-matrix.txt";
-
-  private static final List<ServiceDescriptor> FOR_CLIENTS =
-      List.of(
-          BackupServiceGrpc.getServiceDescriptor(),
-          ProducerServiceGrpc.getServiceDescriptor(),
-          ConsumerServiceGrpc.getServiceDescriptor(),
-          GroupConsumerServiceGrpc.getServiceDescriptor(),
-          GroupAdminServiceGrpc.getServiceDescriptor(),
-          WorkServiceGrpc.getServiceDescriptor(),
-          AdminServiceGrpc.getServiceDescriptor(),
-          ClusterServiceGrpc.getServiceDescriptor(),
-          JoinServiceGrpc.getServiceDescriptor(),
-          AccessServiceGrpc.getServiceDescriptor());
-
-  private static final List<ServiceDescriptor> FOR_NODES =
-      List.of(
-          BackupPeerServiceGrpc.getServiceDescriptor(),
-          PeerServiceGrpc.getServiceDescriptor(),
-          LeaseServiceGrpc.getServiceDescriptor(),
-          CoordinatorServiceGrpc.getServiceDescriptor());
 
   private static final Set<Status.Code> REFUSED =
       Set.of(Status.Code.UNAUTHENTICATED, Status.Code.PERMISSION_DENIED);

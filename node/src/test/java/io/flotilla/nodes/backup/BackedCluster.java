@@ -29,6 +29,7 @@ import io.flotilla.proto.v1.BackupPoint;
 import io.flotilla.proto.v1.BackupServiceGrpc;
 import io.flotilla.proto.v1.BackupServiceGrpc.BackupServiceBlockingStub;
 import io.flotilla.proto.v1.BackupSource;
+import io.flotilla.proto.v1.CancelScheduledRequest;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CommittedOffset;
@@ -44,6 +45,7 @@ import io.flotilla.proto.v1.FetchResponse;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.ListOffsetsRequest;
 import io.flotilla.proto.v1.ListRestoresRequest;
+import io.flotilla.proto.v1.ListScheduledRequest;
 import io.flotilla.proto.v1.ListTopicsRequest;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.PublishRequest;
@@ -52,6 +54,10 @@ import io.flotilla.proto.v1.Restore;
 import io.flotilla.proto.v1.RestoreClusterRequest;
 import io.flotilla.proto.v1.RestoreState;
 import io.flotilla.proto.v1.RestoreTopicRequest;
+import io.flotilla.proto.v1.ScheduleEventRequest;
+import io.flotilla.proto.v1.ScheduleServiceGrpc;
+import io.flotilla.proto.v1.ScheduledEvent;
+import io.flotilla.proto.v1.ScheduledState;
 import io.flotilla.proto.v1.StartBackupRequest;
 import io.flotilla.proto.v1.StopBackupRequest;
 import io.flotilla.proto.v1.Topic;
@@ -208,6 +214,10 @@ final class BackedCluster implements AutoCloseable {
     for (String value : values) {
       publish(topic, 0, Event.newBuilder().setValue(ByteString.copyFromUtf8(value)));
     }
+  }
+
+  Schedules schedules() {
+    return new Schedules(this);
   }
 
   /** Publishes events of 256 KiB that do not shrink. */

@@ -23,6 +23,7 @@ import io.flotilla.proto.v1.Cleanup;
 import io.flotilla.proto.v1.PromoteClusterRequest;
 import io.flotilla.proto.v1.Restore;
 import io.flotilla.proto.v1.RestoreTopicRequest;
+import io.flotilla.proto.v1.ScheduledState;
 import io.flotilla.proto.v1.TopicSettings;
 import io.flotilla.proto.v1.TrimPartitionRequest;
 import java.io.IOException;
@@ -275,6 +276,78 @@ class RestoreTest {
       all.append(Files.readString(file, ISO_8859_1));
     }
     return all.toString();
+  }
+
+  @Test
+  void aRestoredTopicPausesItsScheduledEventsAndRemembersTheirIds() {
+    source.schedules().add("orders", "published", Duration.ZERO);
+    source.schedules().add("orders", "cancelled", WEEK);
+    eventually(() -> source.values("orders"), values -> !values.isEmpty());
+    source.now();
+    source.schedules().cancel("orders", "cancelled");
+    source.schedules().pause("orders");
+    source.schedules().add("orders", "due", Duration.ZERO);
+    source.delete("orders");
+
+    Restore restore = source.restore(orders());
+
+    assertThat(restore.getWarningsList().toString()).contains("flotilla scheduled resume orders");
+    assertThat(source.schedules().waiting("orders")).containsExactly("due");
+    assertThat(source.schedules().add("orders", "published", Duration.ZERO))
+        .isEqualTo(ScheduledState.SCHEDULED_STATE_PUBLISHED);
+    assertThat(source.schedules().add("orders", "cancelled", WEEK))
+        .isEqualTo(ScheduledState.SCHEDULED_STATE_CANCELLED);
+    source.alter("orders", TopicSettings.newBuilder(), "schedule_paused");
+    eventually(() -> source.values("orders"), List.of("0=published", "1=due")::equals);
+  }
+
+  @Test
+  void aRestorePausesOnlyTopicsWithWaitingEvents() {
+    source.create("reminders");
+    source.schedules().add("reminders", "a", WEEK);
+    source.now();
+
+    target.restore(clusterAt(url));
+
+    assertThat(target.topic("reminders").getSettings().getSchedulePaused()).isTrue();
+    assertThat(target.topic("orders").getSettings().getSchedulePaused()).isFalse();
+  }
+
+  @Test
+  void aRoundUploadsOnlyTheScheduledEventsThatAreNew() throws IOException {
+    source.schedules().add("orders", "the-first", WEEK);
+    source.now();
+    source.schedules().add("orders", "the-second", WEEK);
+    source.now();
+
+    int copies = 0;
+    for (Path part : files(url, "m-")) {
+      copies += Files.readString(part, ISO_8859_1).contains("the-first") ? 1 : 0;
+    }
+    assertThat(copies).isEqualTo(1);
+  }
+
+  @Test
+  void aStandbyPublishesScheduledEventsOnlyAfterItsPromotion() {
+    source.schedules().add("orders", "cancelled", WEEK);
+    source.schedules().add("orders", "later", WEEK);
+    source.now();
+    Restore standby = target.restore(clusterAt(url).setFollow(true));
+    assertThat(target.schedules().waiting("orders")).containsExactly("cancelled", "later");
+    rejected(ERROR_REASON_RESTORING, () -> target.schedules().cancel("orders", "later"));
+
+    source.schedules().cancel("orders", "cancelled");
+    source.schedules().add("orders", "soon", Duration.ofSeconds(1));
+    long began = source.now().getBeganUnixMs();
+    source.stop();
+    eventually(() -> target.restore(standby.getId()), now -> now.getReachedUnixMs() >= began);
+    eventually(() -> source.values("orders"), values -> !values.isEmpty());
+
+    // On a slow machine, the source has published it before the point.
+    assertThat(target.values("orders").size() + target.schedules().waiting("orders").size()).isEqualTo(2);
+    target.backup().promoteCluster(PromoteClusterRequest.getDefaultInstance());
+    eventually(() -> target.schedules().waiting("orders"), List.of("later")::equals);
+    assertThat(target.values("orders")).containsExactly("0=soon");
   }
 
   @Test

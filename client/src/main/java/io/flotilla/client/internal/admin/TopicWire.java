@@ -102,6 +102,7 @@ final class TopicWire {
         wire.hasRetentionPaused() ? (Boolean) wire.getRetentionPaused() : null,
         wire.hasLocalMs() ? Duration.ofMillis(wire.getLocalMs()) : null,
         wire.hasLocalBytes() ? (Long) wire.getLocalBytes() : null,
+        wire.hasSchedulePaused() ? (Boolean) wire.getSchedulePaused() : null,
         wire.getKafkaSettingsMap());
   }
 
@@ -161,6 +162,9 @@ final class TopicWire {
     if (settings.localBytes() != null) {
       wire.setLocalBytes(settings.localBytes());
     }
+    if (settings.schedulePaused() != null) {
+      wire.setSchedulePaused(settings.schedulePaused());
+    }
     return wire.putAllKafkaSettings(settings.kafka()).build();
   }
 
@@ -185,6 +189,7 @@ final class TopicWire {
       case RETENTION_PAUSED -> "retention_paused";
       case LOCAL_TIME -> "local_ms";
       case LOCAL_BYTES -> "local_bytes";
+      case SCHEDULE_PAUSED -> "schedule_paused";
     };
   }
 }

@@ -74,7 +74,8 @@ public final class Wire {
         TopicWire.settings(topic.getOwnSettings()),
         topic.getEarlierPartitionCountsList(),
         topic.hasStoredBytes() ? topic.getStoredBytes() : null,
-        topic.getRestore());
+        topic.getRestore(),
+        topic.getScheduledEvents());
   }
 
   static PartitionOffsetInfo offset(ListedOffset listed) {
@@ -240,7 +241,9 @@ public final class Wire {
         replica.getLagEvents(),
         replica.getAppliedIndex(),
         replica.getStoredBytes(),
-        replica.getEvictedBytes());
+        replica.getEvictedBytes(),
+        replica.getScheduledEvents(),
+        Duration.ofMillis(replica.getScheduledOverdueMs()));
   }
 
   /** Null for 0, which means "none" in the protocol. */

@@ -138,7 +138,7 @@ record ClusterTarget(BackupNode node, BackupPeers peers) implements RestoreTarge
     List<Partition> partitions = commands.stream().map(this::importing).toList();
     List<CompletableFuture<AppendOutcome>> outcomes = new ArrayList<>();
     for (int i = 0; i < commands.size(); i++) {
-      outcomes.add(partitions.get(i).committer().backupCommand(commands.get(i)));
+      outcomes.add(partitions.get(i).committer().command(commands.get(i)));
     }
     return CompletableFuture.allOf(outcomes.toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> outcomes.stream().map(CompletableFuture::join).toList());
@@ -158,7 +158,10 @@ record ClusterTarget(BackupNode node, BackupPeers peers) implements RestoreTarge
         topic == null
             ? image.isHidden(id.topicId())
                 && (group.hasImportGroup() || (group.hasDelete() && image.isStandby()))
-            : topic.isRestoring() && (command.hasImportBatches() || command.hasImportOffsets());
+            : topic.isRestoring()
+                && (command.hasImportBatches()
+                    || command.hasImportOffsets()
+                    || command.hasImportScheduled());
     if (!fits) {
       throw FlotillaException.invalid(image.nameOf(id) + " is not being restored");
     }

@@ -32,7 +32,7 @@ record LocalLeaderLog(BackupNode node, long raftGroup, BackupNode.Leadership lea
   public List<AppendOutcome> commit(List<PartitionCommand> commands) {
     GroupCommitter committer = committer();
     List<CompletableFuture<AppendOutcome>> outcomes =
-        commands.stream().map(committer::backupCommand).toList();
+        commands.stream().map(committer::command).toList();
     if (commands.isEmpty()) {
       BackupNode.await(committer.barrier());
     }

@@ -35,6 +35,8 @@ import io.flotilla.node.broker.request.BrokerSettings;
 import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.broker.request.CurrentRules;
 import io.flotilla.node.broker.request.PageToken;
+import io.flotilla.node.broker.schedule.LeaderSchedules;
+import io.flotilla.node.broker.schedule.ScheduleApi;
 import io.flotilla.node.broker.stream.OpenStreams;
 import io.flotilla.node.broker.topic.BackupFirst;
 import io.flotilla.node.broker.topic.CatalogApi;
@@ -50,6 +52,8 @@ import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.metrics.NodeMeters;
 import io.flotilla.node.metrics.RequestMeters;
 import io.flotilla.node.model.Time;
+import io.flotilla.node.partition.ScheduleProposer;
+import io.flotilla.node.partition.ScheduleTimer;
 import io.flotilla.node.router.ImageWait;
 import io.flotilla.node.router.Route;
 import io.flotilla.node.router.Router;
@@ -92,6 +96,9 @@ public final class Broker {
   private final TopologyApi topology;
   private final PublishApi publish;
   private final ReadApi read;
+  private final ScheduleTimer timer;
+  private final LeaderSchedules leaderSchedules;
+  private final ScheduleApi schedule;
   private final RecordPublishApi recordPublish;
   private final RecordReadApi recordRead;
   private final GroupApi groups;
@@ -170,6 +177,9 @@ public final class Broker {
     topology = new TopologyApi(router, node, onDemand);
     publish = new PublishApi(router, onDemand, settings, meters, traces);
     read = new ReadApi(router, settings, traces);
+    timer = new ScheduleTimer(grouping.partitions(), router::image, grouping.time()::dueMs);
+    leaderSchedules = new LeaderSchedules(router, new ScheduleProposer(timer), settings.limits());
+    schedule = new ScheduleApi(onDemand, pages, leaderSchedules);
     recordPublish = new RecordPublishApi(publish);
     recordRead = new RecordReadApi(router, settings);
 
@@ -227,6 +237,15 @@ public final class Broker {
 
   public PublishApi publish() {
     return publish;
+  }
+
+  public ScheduleApi schedule() {
+    return schedule;
+  }
+
+  /** For the services between nodes. */
+  public LeaderSchedules leaderSchedules() {
+    return leaderSchedules;
   }
 
   public RecordPublishApi recordPublish() {
@@ -305,6 +324,7 @@ public final class Broker {
     cleaner.start();
     unclaimedLag.start();
     connectivity.start();
+    timer.start();
     if (secured) {
       rules.start(streams::checkCallers);
     }
@@ -317,6 +337,7 @@ public final class Broker {
     cleaner.close();
     unclaimedLag.close();
     connectivity.close();
+    timer.close();
     rules.close();
   }
 

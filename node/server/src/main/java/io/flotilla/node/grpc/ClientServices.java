@@ -20,6 +20,7 @@ import io.flotilla.proto.v1.JoinServiceGrpc;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.PublishStreamRequest;
 import io.flotilla.proto.v1.PublishStreamResponse;
+import io.flotilla.proto.v1.ScheduleServiceGrpc;
 import io.flotilla.proto.v1.WorkServiceGrpc;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
@@ -52,6 +53,12 @@ final class ClientServices {
             unary(ConsumerServiceGrpc.getFetchMethod(), broker.read()::fetch),
             exchange(ConsumerServiceGrpc.getFetchStreamMethod(), broker.read()::fetchStream),
             unary(ConsumerServiceGrpc.getListOffsetsMethod(), broker.read()::listOffsets)),
+        service(
+            ScheduleServiceGrpc.getServiceDescriptor(),
+            unary(ScheduleServiceGrpc.getScheduleEventMethod(), broker.schedule()::scheduleEvent),
+            unary(
+                ScheduleServiceGrpc.getCancelScheduledMethod(), broker.schedule()::cancelScheduled),
+            unary(ScheduleServiceGrpc.getListScheduledMethod(), broker.schedule()::listScheduled)),
         service(
             AdminServiceGrpc.getServiceDescriptor(),
             unary(AdminServiceGrpc.getCreateTopicMethod(), broker.topics()::createTopic),

@@ -38,6 +38,7 @@ public final class MetricsSetup implements AutoCloseable {
               TrafficMeters.METRICS,
               RequestMeters.METRICS,
               Budget.METRICS,
+              ScheduleMetrics.METRICS,
               GroupMetrics.METRICS,
               WorkMetrics.METRICS,
               NodeMetrics.metrics(NodeMetrics.RAFT),
@@ -59,6 +60,7 @@ public final class MetricsSetup implements AutoCloseable {
     meters.process();
     new NodeMetrics(of).register(meters);
     new BackupMetrics(of.backups(), of.images(), of.partitions()).register(meters);
+    new ScheduleMetrics(of.images(), of.partitions(), Time.SYSTEM).register(meters);
     Latency syncs = meters.latency(SYNC);
     sync = nanos -> syncs.record(nanos, TimeUnit.NANOSECONDS);
     RatisMetrics.listen(listener);

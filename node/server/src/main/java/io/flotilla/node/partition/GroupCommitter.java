@@ -3,6 +3,7 @@ package io.flotilla.node.partition;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.node.core.log.ScheduleChanges;
 import io.flotilla.node.core.log.WorkChanges;
 import io.flotilla.node.metrics.TrafficMeters;
 import io.flotilla.node.model.FlotillaException;
@@ -84,6 +85,7 @@ public final class GroupCommitter {
           + COMMAND_OVERHEAD
           + command.getCompact().getBytesMax()
           + (command.hasCommittedOffset() ? WorkChanges.cost(command.getCommittedOffset()) : 0)
+          + ScheduleChanges.cost(command)
           + (command.hasEvict() ? EVICT_BYTES : 0)
           + (command.hasConsumerGroup() ? CONSUMER_GROUP_BYTES : 0)
           + (command.hasDrop() || command.hasBeginBackup() ? DROP_BYTES : 0);
@@ -218,12 +220,13 @@ public final class GroupCommitter {
   }
 
   /**
-   * Queues a command of the backup or of a restore. Only imported batches wait for a full disk.
-   * Completes like {@link #append}.
+   * Queues a command of the backup, of a restore, or for scheduled events. Only one that stores
+   * events waits for a full disk. Completes like {@link #append}.
    */
-  public CompletableFuture<AppendOutcome> backupCommand(PartitionCommand command) {
-    FlotillaException refused =
-        command.getImportBatches().getBatchesCount() > 0 ? rejection.get() : null;
+  public CompletableFuture<AppendOutcome> command(PartitionCommand command) {
+    boolean stores =
+        command.getImportBatches().getBatchesCount() > 0 || ScheduleChanges.storesEvents(command);
+    FlotillaException refused = stores ? rejection.get() : null;
     return refused == null ? submit(command) : CompletableFuture.failedFuture(refused);
   }
 

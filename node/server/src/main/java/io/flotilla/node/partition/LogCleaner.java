@@ -127,7 +127,7 @@ public final class LogCleaner implements AutoCloseable {
               .setPartitionId(partition.id().toLong())
               .setEndBackup(EndBackup.newBuilder().setRun(now.backup().getRun()))
               .build();
-      var unused = partition.committer().backupCommand(end); // The next check repeats a failed one.
+      var unused = partition.committer().command(end); // The next check repeats a failed one.
     }
   }
 

@@ -1,6 +1,7 @@
 package io.flotilla.node.partition;
 
 import io.flotilla.node.core.log.LogReader;
+import io.flotilla.node.core.log.ScheduleRows;
 import io.flotilla.node.model.PartitionId;
 
 /**
@@ -8,7 +9,7 @@ import io.flotilla.node.model.PartitionId;
  *
  * @param nextOffset the offset after the last event
  * @param newestEventMs when the last event was appended, in milliseconds since 1970; 0 = no event
- * @param storedBytes size of the batches on this node
+ * @param storedBytes size of the batches and the scheduled events on this node
  * @param appendedBytes size of all batches that were ever appended
  */
 public record LogEnd(
@@ -24,7 +25,7 @@ public record LogEnd(
         id,
         state.getNextOffset(),
         state.getLastAppendTimeUnixMs(),
-        state.getStoredBytes() - state.getEvictedBytes(),
+        state.getStoredBytes() - state.getEvictedBytes() + ScheduleRows.bytes(state.getSchedule()),
         state.getAppendedBytes());
   }
 }

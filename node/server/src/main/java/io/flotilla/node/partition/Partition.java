@@ -44,7 +44,7 @@ public final class Partition {
   private final PartitionId id;
   private final Replica replica;
   private final GroupCommitter committer;
-  private final LogReader reader;
+  final LogReader reader;
   private final OffsetProposer committedOffsets;
   private final BatchLimits limits;
   private final InFlightBytes inFlight;
@@ -369,7 +369,8 @@ public final class Partition {
         highWatermark(),
         group.appliedIndex(),
         sizes.getStoredBytes() - sizes.getEvictedBytes(),
-        sizes.getEvictedBytes());
+        sizes.getEvictedBytes(),
+        sizes.getSchedule());
   }
 
   public GroupCommitter committer() {

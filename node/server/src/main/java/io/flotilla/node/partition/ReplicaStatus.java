@@ -1,6 +1,9 @@
 package io.flotilla.node.partition;
 
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.state.v1.ScheduleState;
 
 /**
  * A partition's replica on this node, at one moment.
@@ -11,6 +14,7 @@ import io.flotilla.node.model.PartitionId;
  * @param appliedIndex the Raft index its group has applied
  * @param storedBytes the size of the batches on this node
  * @param evictedBytes the size of those that are only in the bucket
+ * @param schedule the summary of its scheduled events
  */
 public record ReplicaStatus(
     PartitionId partition,
@@ -20,4 +24,18 @@ public record ReplicaStatus(
     long highWatermark,
     long appliedIndex,
     long storedBytes,
-    long evictedBytes) {}
+    long evictedBytes,
+    ScheduleState schedule) {
+
+  public long scheduledEvents() {
+    return schedule.getMark().getWaitingEvents();
+  }
+
+  /** How long its first scheduled event has been due; 0 if none is, or a restore fills it. */
+  public long overdueMs(MetadataImage image, long nowMs) {
+    TopicInfo topic = image.topic(partition.topicId());
+    return schedule.hasFirstDue() && topic != null && !topic.isRestoring()
+        ? Math.max(0, nowMs - schedule.getFirstDue().getTimeUnixMs())
+        : 0;
+  }
+}

@@ -46,7 +46,8 @@ public enum Table {
   GROUPS,
   /**
    * Place (8), kind (1), then a key of that kind: work groups (core.log.WorkRows) and scheduled
-   * events. It is RocksDB's default column family, so version 0.1 can still open the store.
+   * events (core.log.ScheduleRows). It is RocksDB's default column family, so version 0.1 can still
+   * open the store.
    */
   QUEUES,
   /** The metadata group's own keys. */

@@ -119,6 +119,8 @@ final class PartitionLedger {
               Math.max(timeMs, lastMs), command.getCommittedOffset(), outcome, start, end, groups);
       case BEGIN_BACKUP, ADD_SEGMENT, END_BACKUP, EVICT, IMPORT_BATCHES, IMPORT_OFFSETS ->
           throw new IllegalStateException("the backup has its own simulation");
+      case SCHEDULE, PUBLISH_DUE, IMPORT_SCHEDULED ->
+          throw new IllegalStateException("scheduled events have their own simulation");
       case DROP, CONSUMER_GROUP, COMMAND_NOT_SET ->
           throw new IllegalStateException("no command of a log");
     }

@@ -31,7 +31,8 @@ final class SettingText {
           + " batches that arrive uncompressed. message.bytes.max=100KiB: the largest event."
           + " backup=false: leave the topic out of the backup, only at creation."
           + " retention.paused=true: remove no events. local.time=6h, local.bytes=10GiB: keep only"
-          + " that much on the nodes, and older events only in the backup. Repeatable.";
+          + " that much on the nodes, and older events only in the backup."
+          + " schedule.paused=true: publish no scheduled events. Repeatable.";
 
   private static final String UNLIMITED = "unlimited";
   private static final Pattern SIZE = Pattern.compile("(\\d{1,15})(B|KiB|MiB|GiB|TiB)?");
@@ -85,6 +86,7 @@ final class SettingText {
       case COMPRESS -> settings.withCompress(truth(name, text));
       case BACKUP -> settings.withBackup(truth(name, text));
       case RETENTION_PAUSED -> settings.withRetentionPaused(truth(name, text));
+      case SCHEDULE_PAUSED -> settings.withSchedulePaused(truth(name, text));
       case MESSAGE_BYTES_MAX ->
           settings.withMessageBytesMax((int) bytes(name, text, Integer.MAX_VALUE));
     };

@@ -307,6 +307,7 @@ public final class Actions {
             case TOMBSTONE_RETENTION -> settings.withTombstoneRetention(time);
             case COMPRESS -> settings.withCompress(truth(field));
             case BACKUP -> settings.withBackup(truth(field));
+            case SCHEDULE_PAUSED -> settings.withSchedulePaused(truth(field));
             case RETENTION_PAUSED -> settings.withRetentionPaused(truth(field));
             case MESSAGE_BYTES_MAX ->
                 settings.withMessageBytesMax(Ints.saturatedCast(value.asLong()));

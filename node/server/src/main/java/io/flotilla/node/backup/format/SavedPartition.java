@@ -23,6 +23,10 @@ public final class SavedPartition {
   private final SortedMap<String, ConsumerGroupState> groups = new TreeMap<>();
   private final BitSet tailParts = new BitSet();
   private final BitSet offsetParts = new BitSet();
+
+  /** For each part with scheduled events, the last number in it. */
+  private final SortedMap<Integer, Long> scheduledParts = new TreeMap<>();
+
   private SavedLog log =
       SavedLog.newBuilder().setHistories(HistoryList.getDefaultInstance()).build();
   private long tailEnd;
@@ -57,6 +61,12 @@ public final class SavedPartition {
         }
         entry.getGroups().getGroupsList().forEach(one -> groups.put(one.getName(), one));
         generationFloor = entry.getGroups().getGenerationFloor();
+      }
+      case SCHEDULED -> {
+        if (entry.getScheduled().getAfterNumber() == 0) {
+          scheduledParts.clear();
+        }
+        scheduledParts.put(part, entry.getScheduled().getLastNumber());
       }
       case ENTRY_NOT_SET ->
           throw new IllegalStateException("a manifest has an entry of a newer version");
@@ -103,6 +113,13 @@ public final class SavedPartition {
   void extend(int fromPart) {
     heldParts = fromPart;
     heldEnd = tailEnd;
+  }
+
+  /** The parts with rows of scheduled events after a number. */
+  public BitSet scheduledParts(long after) {
+    BitSet parts = new BitSet();
+    scheduledParts.forEach((part, last) -> parts.set(part, last > after));
+    return parts;
   }
 
   /** The parts with its last committed offsets. Not to be changed. */

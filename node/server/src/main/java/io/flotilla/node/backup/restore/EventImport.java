@@ -74,7 +74,7 @@ record EventImport(
     buffer.flush();
   }
 
-  private static List<PartitionCopy> sound(List<PartitionCopy> all) {
+  static List<PartitionCopy> sound(List<PartitionCopy> all) {
     return all.stream().filter(copy -> copy.failure == null).toList();
   }
 
@@ -102,9 +102,11 @@ record EventImport(
         ImportBuffer.requireAccepted(copy, outcome);
       } else { // The metadata was rolled back to before the topic opened.
         copy.next = Long.MAX_VALUE;
+        copy.scheduled = copy.saved.log().getSchedule();
         continue;
       }
       copy.next = outcome.getNextOffset();
+      copy.scheduled = outcome.getSchedule().getMark();
     }
   }
 
@@ -186,7 +188,7 @@ record EventImport(
     }
   }
 
-  private void lack(PartitionCopy copy, String what) {
+  void lack(PartitionCopy copy, String what) {
     if (gaps != null) {
       gaps.accept(what);
     } else if (copy.failure == null) {

@@ -8,6 +8,7 @@ import io.flotilla.proto.state.v1.CatalogTopic;
 import io.flotilla.proto.state.v1.Cleanup;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.SavedLog;
+import io.flotilla.proto.state.v1.ScheduleMark;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,9 @@ final class PartitionCopy {
 
   /** The target's end, with the imports that are about to be committed. */
   volatile long next;
+
+  /** The scheduled events that the target has. */
+  volatile ScheduleMark scheduled = ScheduleMark.getDefaultInstance();
 
   /** Why it cannot be completed; null if nothing is in the way. */
   volatile @Nullable FlotillaException failure;

@@ -161,6 +161,7 @@ public final class Restorer {
       if (!recoveries.equals(recoveries())) {
         throw FlotillaException.notLeader("it checks its imports after a forced recovery", null);
       }
+      complete.forEach(sync::pauseScheduled);
       open(complete);
       for (List<PartitionCopy> topic : set) {
         failure = failure != null ? failure : failure(topic);
@@ -209,13 +210,15 @@ public final class Restorer {
   }
 
   void importEvents(RestoreJob job, List<PartitionCopy> partitions) {
-    new EventImport(
+    EventImport events =
+        new EventImport(
             folder,
             context,
             target::commit,
             job.getPartial() ? this::gap : null,
-            (copy, segment) -> {})
-        .run(partitions);
+            (copy, segment) -> {});
+    events.run(partitions);
+    new ScheduleImport(events).run(partitions);
   }
 
   /** A gap is recorded before the import passes it. A later attempt would not see it. */

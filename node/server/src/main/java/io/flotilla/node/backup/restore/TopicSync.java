@@ -98,14 +98,36 @@ record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreC
           DeleteTopic.newBuilder().setName(topic.name()).setTopicId(topic.topicId()).build());
     } else if (saved.getPartitions() > topic.partitionCount()
         || !settings(saved).equals(topic.settings())) {
-      target.alterTopic(
-          AlterTopic.newBuilder()
-              .setName(topic.name())
-              .setTopicId(topic.topicId())
-              .setRestore(job.getNumber())
-              .setSet(settings(saved))
-              .setPartitions(Math.max(saved.getPartitions(), topic.partitionCount()))
-              .build());
+      for (int count : saved.getEarlierPartitionCountsList()) {
+        if (count > topic.partitionCount()) { // Scheduled events are found by each earlier count.
+          alter(topic, settings(saved), count);
+        }
+      }
+      alter(topic, settings(saved), Math.max(saved.getPartitions(), topic.partitionCount()));
+    }
+  }
+
+  private void alter(TopicInfo topic, StoredTopicSettings settings, int partitions) {
+    target.alterTopic(
+        AlterTopic.newBuilder()
+            .setName(topic.name())
+            .setTopicId(topic.topicId())
+            .setRestore(job.getNumber())
+            .setSet(settings)
+            .setPartitions(partitions)
+            .build());
+  }
+
+  /** Before a restored topic opens. Its waiting events may have been cancelled after the point. */
+  void pauseScheduled(List<PartitionCopy> partitions) {
+    TopicInfo topic = target.image().topic(partitions.get(0).target.topicId());
+    if (topic != null
+        && partitions.stream().anyMatch(one -> one.scheduled.getWaitingEvents() > 0)) {
+      alter(topic, topic.settings().toBuilder().setSchedulePaused(true).build(), 0);
+      warn(
+          "scheduled events are paused, because some may have been published or cancelled since."
+              + " Check them, then run: flotilla scheduled resume "
+              + (job.getTopic().isEmpty() ? "--all" : topic.name()));
     }
   }
 

@@ -19,6 +19,7 @@ import io.flotilla.proto.state.v1.ImportBatches;
 import io.flotilla.proto.state.v1.ManifestEntry;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.SavedLog;
+import io.flotilla.proto.state.v1.ScheduleMark;
 import io.flotilla.proto.state.v1.Segment;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.StoredBatch;
@@ -56,6 +57,7 @@ final class PartitionBackup {
   private @Nullable SavedLog listed;
   private @Nullable HashCode listedOffsets;
   private @Nullable HashCode listedGroups;
+  private ScheduleListing listedSchedule = ScheduleListing.NONE;
   // The segments below the first of these offsets, and from the second on, may be new to them.
   private long replacedBelow;
   private long addedFrom;
@@ -208,20 +210,41 @@ final class PartitionBackup {
     replacedBelow = Math.max(replacedBelow, end);
   }
 
-  /** Adds the new segments to the manifest, then the batches after them, then the log's bounds. */
+  /**
+   * Adds the new segments to the manifest, then the scheduled events, the batches after the
+   * segments, and the log's bounds. The scheduled events are those of the log's end, so that none
+   * is both published and waiting, or neither.
+   */
   void addToManifest() {
     listSegments(0, Math.min(replacedBelow, addedFrom));
     listSegments(addedFrom, Long.MAX_VALUE);
     long next = listed == null ? 0 : listed.getEndOffset();
+    ScheduleListing schedule = listedSchedule.at(cut);
     while (true) {
-      long from = next;
-      ManifestEntry.Builder entry = read((reader, state) -> tailOrBounds(reader, state, from));
-      if (entry.hasLog()) {
-        addBounds(entry.getLog());
-        return;
+      ScheduleListing sofar = schedule;
+      PartitionState least = sofar.log();
+      if (least == null) {
+        var step = read((reader, state) -> sofar.next(reader, state, limits.pageBytes()));
+        if (step.page().getAfterNumber() < sofar.number()) {
+          manifests.uploadAbove(0); // A reader drops the replaced pages by their parts.
+        }
+        manifests.add(id, ManifestEntry.newBuilder().setScheduled(step.page()));
+        schedule = step.listing();
+        continue;
       }
-      next = entry.getTail().getEndOffset();
-      manifests.add(id, entry);
+      long from = next;
+      ManifestEntry.Builder entry =
+          read((reader, state) -> tailOrBounds(reader, state, from, least));
+      if (entry.hasTail()) {
+        next = entry.getTail().getEndOffset();
+        manifests.add(id, entry);
+      } else if (entry.hasLog()) {
+        addBounds(entry.getLog());
+        manifests.whenFinished(() -> listedSchedule = sofar);
+        return;
+      } else {
+        schedule = new ScheduleListing(sofar.number(), sofar.since(), null);
+      }
     }
   }
 
@@ -240,12 +263,16 @@ final class PartitionBackup {
   /**
    * Compaction removes an event because of a later one. So the manifest must reach as far as
    * compaction has read, even beyond the cut. Its end is always the end of a batch.
+   *
+   * @param least the state whose scheduled events are listed
+   * @return an empty entry if the manifest goes beyond that state, and the events have changed
    */
-  private ManifestEntry.Builder tailOrBounds(LogReader reader, PartitionState state, long next) {
+  private ManifestEntry.Builder tailOrBounds(
+      LogReader reader, PartitionState state, long next, PartitionState least) {
     long start = state.getLogStartOffset();
     long from = Math.max(next, state.getBackup().getSavedOffset());
     long end =
-        Math.max(from, Math.max(cut.getNextOffset(), state.getCompaction().getIndexedOffset()));
+        Math.max(from, Math.max(least.getNextOffset(), state.getCompaction().getIndexedOffset()));
     end = start > end ? state.getNextOffset() : end;
     from = Math.max(from, start);
     if (from < end) {
@@ -258,9 +285,14 @@ final class PartitionBackup {
                       batches.isEmpty() ? end : BatchOffsets.next(batches.get(batches.size() - 1)))
                   .addAllBatches(batches));
     }
+    ScheduleMark mark = least.getSchedule().getMark();
+    if (end > least.getNextOffset() && !mark.equals(state.getSchedule().getMark())) {
+      return ManifestEntry.newBuilder();
+    }
+    SavedLog.Builder bounds = SavedLog.newBuilder();
     return ManifestEntry.newBuilder()
         .setLog(
-            SavedLog.newBuilder()
+            (mark.getLastNumber() > 0 ? bounds.setSchedule(mark) : bounds)
                 .setLogStartOffset(start)
                 .setEndOffset(end)
                 .setStoredBytes(state.getStoredBytes())

@@ -23,6 +23,7 @@ import io.flotilla.proto.v1.AlterUserRequest;
 import io.flotilla.proto.v1.BackUpNowRequest;
 import io.flotilla.proto.v1.BalanceReplicasRequest;
 import io.flotilla.proto.v1.CancelOperationRequest;
+import io.flotilla.proto.v1.CancelScheduledRequest;
 import io.flotilla.proto.v1.CheckAccessRequest;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CreateJoinTokenRequest;
@@ -49,6 +50,7 @@ import io.flotilla.proto.v1.ListJoinTokensRequest;
 import io.flotilla.proto.v1.ListOffsetsRequest;
 import io.flotilla.proto.v1.ListOperationsRequest;
 import io.flotilla.proto.v1.ListRestoresRequest;
+import io.flotilla.proto.v1.ListScheduledRequest;
 import io.flotilla.proto.v1.ListTopicsRequest;
 import io.flotilla.proto.v1.ListUsersRequest;
 import io.flotilla.proto.v1.MoveLeaderRequest;
@@ -63,6 +65,7 @@ import io.flotilla.proto.v1.ResetGroupRequest;
 import io.flotilla.proto.v1.RestoreClusterRequest;
 import io.flotilla.proto.v1.RestoreTopicRequest;
 import io.flotilla.proto.v1.RetryEventsRequest;
+import io.flotilla.proto.v1.ScheduleEventRequest;
 import io.flotilla.proto.v1.SkipEventsRequest;
 import io.flotilla.proto.v1.StartBackupRequest;
 import io.flotilla.proto.v1.StopBackupRequest;
@@ -100,6 +103,11 @@ final class Permissions {
     topic(PublishRequest.class, OPERATION_WRITE, r -> r.getTopic());
     need(OpenProducerRequest.class, (caller, r) -> requireProducer(caller, r.getName()));
 
+    topic(ScheduleEventRequest.class, OPERATION_WRITE, r -> r.getTopic());
+    change( // ScheduleApi requires DELETE for another user's event.
+        CancelScheduledRequest.class,
+        (caller, r) -> caller.require(OPERATION_WRITE, RESOURCE_TOPIC, r.getTopic()));
+    topic(ListScheduledRequest.class, OPERATION_READ, r -> r.getTopic());
     topic(SubscribeRequest.class, OPERATION_READ, r -> r.getTopic());
     topic(FetchRequest.class, OPERATION_READ, r -> r.getTopic());
     topic(ListOffsetsRequest.class, OPERATION_DESCRIBE, r -> r.getTopic());

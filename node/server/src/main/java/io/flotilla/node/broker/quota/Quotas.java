@@ -27,6 +27,7 @@ public final class Quotas {
       Map.of(
           "Publish", Limit.PUBLISH_RATE,
           "PublishStream", Limit.PUBLISH_RATE,
+          "ScheduleEvent", Limit.PUBLISH_RATE,
           "Fetch", Limit.READ_RATE,
           "FetchStream", Limit.READ_RATE,
           "Subscribe", Limit.READ_RATE,

@@ -30,7 +30,8 @@ public final class Replicas {
   private Replicas() {}
 
   /** The replicas of one node. Omits those whose topic is no longer in the image. */
-  static List<Replica> here(MetadataImage image, int nodeId, List<ReplicaStatus> statuses) {
+  static List<Replica> here(
+      MetadataImage image, int nodeId, List<ReplicaStatus> statuses, long nowMs) {
     List<Replica> replicas = new ArrayList<>();
     for (ReplicaStatus status : statuses) {
       TopicInfo topic = image.topic(status.partition().topicId());
@@ -47,6 +48,8 @@ public final class Replicas {
                 .setAppliedIndex(status.appliedIndex())
                 .setStoredBytes(status.storedBytes())
                 .setEvictedBytes(status.evictedBytes())
+                .setScheduledEvents(status.scheduledEvents())
+                .setScheduledOverdueMs(status.overdueMs(image, nowMs))
                 .build());
       }
     }
@@ -115,6 +118,7 @@ public final class Replicas {
         known++;
         long whole = replica.getStoredBytes() + replica.getEvictedBytes();
         bytes += whole;
+        sized.setScheduledEvents(sized.getScheduledEvents() + replica.getScheduledEvents());
         if (i < sized.getPartitionsCount()) {
           sized
               .getPartitionsBuilder(i)

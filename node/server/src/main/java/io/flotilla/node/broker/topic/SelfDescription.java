@@ -47,7 +47,7 @@ public record SelfDescription(
       }
     }
     return DescribeReplicasResponse.newBuilder()
-        .addAllReplicas(Replicas.here(image, router.nodeId(), statuses))
+        .addAllReplicas(Replicas.here(image, router.nodeId(), statuses, clockMs()))
         .setTimeUnixMs(clockMs())
         .build();
   }
@@ -56,7 +56,8 @@ public record SelfDescription(
     DescribeReplicasResponse.Builder description =
         DescribeReplicasResponse.newBuilder()
             .addAllStuckMoves(stuckMoves.get())
-            .addAllReplicas(Replicas.here(router.image(), router.nodeId(), partitions.replicas()))
+            .addAllReplicas(
+                Replicas.here(router.image(), router.nodeId(), partitions.replicas(), clockMs()))
             .addAllSecurityWarnings(security.security().warnings())
             .setDisk(PeerReports.disk(disk.get()))
             .setRaftGroupMax(partitions.limits().groupsMax())

@@ -14,7 +14,7 @@ import io.flotilla.proto.types.v1.StoredBatch;
 final class BatchChecks {
 
   /** Leaves room, so that no later offset overflows. */
-  private static final long OFFSET_MAX = 1L << 62;
+  static final long OFFSET_MAX = 1L << 62;
 
   private BatchChecks() {}
 
@@ -25,7 +25,7 @@ final class BatchChecks {
         && append.getFirstSequence() >= Sequences.NONE;
   }
 
-  private static boolean isWellFormed(EventBatch batch) {
+  static boolean isWellFormed(EventBatch batch) {
     return batch.getEventCount() > 0
         && batch.getMaxTimestampUnixMs() >= 0
         && batch.getMaxTimestampUnixMs() <= BatchLimits.TIMESTAMP_MS_MAX;

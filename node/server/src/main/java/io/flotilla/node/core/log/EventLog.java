@@ -20,6 +20,7 @@ import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.ProducerState;
 import io.flotilla.proto.state.v1.SavedLog;
+import io.flotilla.proto.state.v1.ScheduleState;
 import io.flotilla.proto.state.v1.Trim;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.StoredBatch;
@@ -148,6 +149,32 @@ final class EventLog {
     return outcome;
   }
 
+  /** Applies a command that schedules, cancels, publishes or imports scheduled events. */
+  AppendOutcome schedule(
+      long commandTimeMs, long leaderHistory, PartitionCommand command, WriteBatch batch) {
+    if (command.hasImportScheduled() && !mayImport()) {
+      return AppendOutcome.newBuilder().setError(ErrorReason.ERROR_REASON_POLICY_VIOLATION).build();
+    }
+    AppendBatch.Builder due = AppendBatch.newBuilder().setFirstSequence(Sequences.NONE);
+    ScheduleChanges changes = new ScheduleChanges(place, state.getSchedule(), batch);
+    AppendOutcome outcome =
+        changes.apply(
+            command,
+            events ->
+                append(commandTimeMs, leaderHistory, due.setBatch(events).build(), batch)
+                    .getFirstOffset());
+    ScheduleState after = changes.finish();
+    if (outcome.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED
+        && !after.equals(state.getSchedule())) {
+      if (command.hasSchedule()) {
+        endImport(batch);
+      }
+      boolean importing = state.getImporting() || command.hasImportScheduled();
+      put(state.toBuilder().setSchedule(after).setImporting(importing), batch);
+    }
+    return outcome;
+  }
+
   /** Applies a command that lists or evicts segments, or begins or ends the backup. */
   AppendOutcome backup(PartitionCommand command, WriteBatch batch) {
     SegmentChanges changes = new SegmentChanges(place, state, batch);
@@ -181,7 +208,11 @@ final class EventLog {
       skipTo(command.getEndOffset(), source.getLogStartOffset(), batch);
       trimTo(Math.min(source.getLogStartOffset(), state.getNextOffset()), batch);
     }
-    return AppendOutcome.newBuilder().setError(error).setNextOffset(state.getNextOffset()).build();
+    AppendOutcome.Builder outcome = AppendOutcome.newBuilder();
+    if (state.hasSchedule()) {
+      outcome.getScheduleBuilder().setMark(state.getSchedule().getMark());
+    }
+    return outcome.setError(error).setNextOffset(state.getNextOffset()).build();
   }
 
   /** Moves the end over offsets that the source has trimmed, or has no events for. */
@@ -209,7 +240,8 @@ final class EventLog {
   }
 
   private boolean mayImport() {
-    return state.getImporting() || (state.getNextOffset() == 0 && committedOffsets.isEmpty());
+    return state.getImporting()
+        || (state.getNextOffset() == 0 && committedOffsets.isEmpty() && !state.hasSchedule());
   }
 
   /** A client writes, so an import that is late must change nothing. */

@@ -14,7 +14,10 @@ public interface LogListener {
   /** Compaction changed the partition's batches. {@link #appended} is no longer called for it. */
   default void compacted(PartitionId partition) {}
 
-  /** Receives the log's state, after an append, a trim, an eviction or a compaction. */
+  /**
+   * Receives the log's state, after an append, a trim, an eviction, a compaction or a change of its
+   * scheduled events.
+   */
   default void resized(PartitionId partition, PartitionState state) {}
 
   /** The partition's topic was deleted. This node's metadata may not show that yet. */

@@ -61,6 +61,11 @@ public final class LogReader {
     return new LogReader(view, place, blocks);
   }
 
+  /** The partition's scheduled events. */
+  public ScheduleRows scheduled() {
+    return new ScheduleRows(view, place);
+  }
+
   /** The partition's state; that of an empty log if nothing was appended yet. */
   public PartitionState state() {
     byte[] row = view.get(Table.PARTITIONS, Keys.of(place.number()));

@@ -41,6 +41,9 @@ public final class PartitionRaftGroupMachine implements StateMachine {
   /** If a dropped partition has at least this many bytes, its space is reclaimed immediately. */
   private static final long RECLAIM_BYTES_MIN = 1 << 20;
 
+  /** An entry publishes no more scheduled events once it has published this many bytes. */
+  private static final long PUBLISHED_BYTES_MAX = 2 << 20;
+
   /** A command's version is its entry's index, and its position there in this many bits. */
   private static final int POSITION_BITS = 20;
 
@@ -58,6 +61,9 @@ public final class PartitionRaftGroupMachine implements StateMachine {
 
   /** The bytes that the compaction steps of the current entry have taken. */
   private long compactionBytes;
+
+  /** The bytes of the scheduled events that the current entry has published. */
+  private long publishedBytes;
 
   /**
    * @param openCoordinator opens a coordinator's state machine: now if it has rows, otherwise on
@@ -86,6 +92,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
   public ByteString apply(Applied at, ByteString command, WriteBatch batch) {
     RaftGroupCommand entry = decode(at, command);
     compactionBytes = 0;
+    publishedBytes = 0;
     RaftGroupOutcome.Builder outcome = RaftGroupOutcome.newBuilder();
     for (PartitionCommand partitionCommand : entry.getCommandsList()) {
       long version = (at.index() << POSITION_BITS) + outcome.getOutcomesCount();
@@ -145,6 +152,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
           case BEGIN_BACKUP, ADD_SEGMENT, END_BACKUP, EVICT -> log.backup(command, batch);
           case IMPORT_BATCHES -> log.importBatches(command.getImportBatches(), batch);
           case IMPORT_OFFSETS -> log.importOffsets(timeMs, command.getImportOffsets(), batch);
+          case SCHEDULE, PUBLISH_DUE, IMPORT_SCHEDULED -> schedule(log, entry, command, batch);
           case CONSUMER_GROUP -> {
             log.ensureStateRow(batch);
             coordinators.computeIfAbsent(
@@ -157,7 +165,8 @@ public final class PartitionRaftGroupMachine implements StateMachine {
         };
     if (log.state().getNextOffset() > before.getNextOffset()
         || log.state().getLogStartOffset() > before.getLogStartOffset()
-        || log.state().getLocalStartOffset() > before.getLocalStartOffset()) {
+        || log.state().getLocalStartOffset() > before.getLocalStartOffset()
+        || !log.state().getSchedule().equals(before.getSchedule())) {
       changed.add(partition);
     }
     return response;
@@ -171,6 +180,17 @@ public final class PartitionRaftGroupMachine implements StateMachine {
     }
     compacted.add(partition);
     return log.compact(step, batch, bytes -> compactionBytes += bytes);
+  }
+
+  /** A step publishes at least one event, however large. So an entry must limit its steps. */
+  private AppendOutcome schedule(
+      EventLog log, RaftGroupCommand entry, PartitionCommand command, WriteBatch batch) {
+    if (command.hasPublishDue() && publishedBytes >= PUBLISHED_BYTES_MAX) {
+      return AppendOutcome.newBuilder().setMore(true).build();
+    }
+    AppendOutcome outcome = log.schedule(entry.getTimeUnixMs(), entry.getHistory(), command, batch);
+    publishedBytes += outcome.getSchedule().getPublishedBytes();
+    return outcome;
   }
 
   /** Drops a partition whose topic was deleted. */

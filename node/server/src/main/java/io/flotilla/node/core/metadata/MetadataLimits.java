@@ -27,6 +27,9 @@ public final class MetadataLimits {
   /** The feature level that introduces the backup. */
   public static final int BACKUP_LEVEL = 3;
 
+  /** The feature level that introduces scheduled events. */
+  public static final int SCHEDULE_LEVEL = 3;
+
   /** Maximum restores in progress. */
   public static final int RESTORES_MAX = 20;
 

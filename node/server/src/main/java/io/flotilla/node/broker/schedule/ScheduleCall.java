@@ -1,0 +1,96 @@
+package io.flotilla.node.broker.schedule;
+
+import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.broker.request.Retrying;
+import io.flotilla.node.core.log.ScheduledName;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.internal.v1.ProposeScheduleRequest;
+import io.flotilla.proto.state.v1.ScheduledRow;
+import io.flotilla.proto.state.v1.ScheduledStage;
+import io.flotilla.proto.v1.ScheduleStatus;
+import io.flotilla.proto.v1.ScheduledState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * One call that schedules or cancels an event. The name may be known in a partition that it had
+ * before the topic grew, so those are asked first. From then on they reject nodes that still route
+ * by an earlier count. So a name never has rows in two partitions. Commands are idempotent, and are
+ * retried after an unknown outcome.
+ *
+ * @param change has the action
+ */
+record ScheduleCall(
+    LeaderSchedules leader,
+    TopicInfo topic,
+    ScheduledName name,
+    ProposeScheduleRequest change,
+    RequestContext context) {
+
+  CompletableFuture<ScheduleStatus> run() {
+    return new Retrying(context, true).run(this::attempt);
+  }
+
+  private CompletableFuture<ScheduleStatus> attempt() {
+    MetadataImage image = leader.router().image();
+    TopicInfo now = image.existingTopic(topic.name(), topic.topicId());
+    List<Integer> counts = new ArrayList<>();
+    now.growths().forEach(growth -> counts.add(growth.before()));
+    counts.add(now.partitionCount());
+    ProposeScheduleRequest.Builder routed = change.toBuilder();
+    routed
+        .getCommandBuilder()
+        .setName(name.hash())
+        .setOwner(context.caller().owner())
+        .getRouteBuilder()
+        .setRecoveries(image.recoveries())
+        .setPartitions(now.partitionCount());
+    return ask(name.partitions(counts), routed.build());
+  }
+
+  private CompletableFuture<ScheduleStatus> ask(
+      List<Integer> partitions, ProposeScheduleRequest routed) {
+    PartitionId id = new PartitionId(topic.topicId(), partitions.get(0));
+    ProposeScheduleRequest.Builder request = routed.toBuilder().setPartitionId(id.toLong());
+    if (partitions.size() > 1) {
+      request.clearEvent().getCommandBuilder().setKnownOnly(true);
+    }
+    return leader
+        .propose(id, request.build(), context)
+        .thenCompose(
+            outcome -> {
+              if (outcome.hasRow()) {
+                return CompletableFuture.completedFuture(status(id, outcome.getRow()));
+              }
+              return outcome.getStaleRoute()
+                  ? leader.router().topics().fresh(context.account()).thenApply(image -> behind())
+                  : CompletableFuture.completedFuture(partitions.subList(1, partitions.size()))
+                      .thenComposeAsync(rest -> ask(rest, routed), context.account());
+            });
+  }
+
+  private ScheduleStatus behind() {
+    throw FlotillaException.notLeader(
+        "this node did not know all partitions of topic \"" + topic.name() + "\" yet", null);
+  }
+
+  private ScheduleStatus status(PartitionId id, ScheduledRow row) {
+    ScheduleStatus.Builder status =
+        ScheduleStatus.newBuilder()
+            .setTopicId(id.topicId())
+            .setPartition(id.partition())
+            .setStateValue(row.getStageValue())
+            .setDueUnixMs(row.getDueUnixMs());
+    if (row.getStage() == ScheduledStage.SCHEDULED_STAGE_PUBLISHED) {
+      status.setOffset(row.getOffset());
+    }
+    if (row.getStage() == ScheduledStage.SCHEDULED_STAGE_UNKNOWN && change.getCommand().hasAdd()) {
+      status.setState(ScheduledState.SCHEDULED_STATE_CANCELLED);
+    }
+    return status.build();
+  }
+}

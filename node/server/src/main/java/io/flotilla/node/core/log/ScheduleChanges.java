@@ -1,0 +1,287 @@
+package io.flotilla.node.core.log;
+
+import static io.flotilla.proto.state.v1.ScheduledStage.SCHEDULED_STAGE_CANCELLED;
+import static io.flotilla.proto.state.v1.ScheduledStage.SCHEDULED_STAGE_PUBLISHED;
+import static io.flotilla.proto.state.v1.ScheduledStage.SCHEDULED_STAGE_UNKNOWN;
+import static io.flotilla.proto.state.v1.ScheduledStage.SCHEDULED_STAGE_WAITING;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_SCHEDULE_ID_USED;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_SCHEDULE_LIMIT;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_SEQUENCE_GAP;
+
+import io.flotilla.batch.BatchLimits;
+import io.flotilla.node.model.Owners;
+import io.flotilla.node.store.WriteBatch;
+import io.flotilla.proto.state.v1.AddScheduled;
+import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.ImportScheduled;
+import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.PublishDue;
+import io.flotilla.proto.state.v1.ScheduleCommand;
+import io.flotilla.proto.state.v1.ScheduleOutcome;
+import io.flotilla.proto.state.v1.ScheduleRoute;
+import io.flotilla.proto.state.v1.ScheduleState;
+import io.flotilla.proto.state.v1.ScheduledPlace;
+import io.flotilla.proto.state.v1.ScheduledRow;
+import io.flotilla.proto.state.v1.ScheduledRowOrBuilder;
+import io.flotilla.proto.state.v1.ScheduledStage;
+import io.flotilla.proto.types.v1.EventBatch;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.ToLongFunction;
+
+/**
+ * Applies one command for a partition's scheduled events, on the apply thread. An event leaves the
+ * waiting rows in the write that appends or cancels it, so only one of these happens, and only
+ * once.
+ */
+public final class ScheduleChanges {
+
+  public static final int WAITING_MAX = 1_000_000;
+  public static final long WAITING_BYTES_MAX = 256L << 20;
+
+  /** The limit for waiting events and remembered names together. */
+  public static final int NAMES_MAX = 5_000_000;
+
+  /** How long a name is remembered after its event was published or cancelled. */
+  public static final long REMEMBER_MS = 24L * 60 * 60 * 1000;
+
+  /** The most work of one PublishDue, in bytes. */
+  public static final int STEP_BYTES_MAX = 256 << 10;
+
+  /** Changing a row takes about as long as applying a batch of this many bytes. */
+  private static final int ROW_BYTES = 512;
+
+  private static final Comparator<ScheduleRoute> ROUTES =
+      Comparator.comparingInt(ScheduleRoute::getRecoveries)
+          .thenComparingInt(ScheduleRoute::getPartitions);
+
+  private final ScheduleWrites writes;
+  private final ScheduleState.Builder state;
+  private final AppendOutcome.Builder outcome = AppendOutcome.newBuilder();
+
+  ScheduleChanges(KeyPrefix place, ScheduleState before, WriteBatch batch) {
+    this.writes = new ScheduleWrites(place, before, batch);
+    this.state = writes.state;
+  }
+
+  /** The work of applying a command, in bytes, beyond its size. 0 for other commands. */
+  public static long cost(PartitionCommand command) {
+    long rows = command.hasSchedule() ? 1 : command.getImportScheduled().getRowsCount();
+    return rows * ROW_BYTES + command.getPublishDue().getBytesMax();
+  }
+
+  /** Whether a command stores events, and so must wait while a disk is full. */
+  public static boolean storesEvents(PartitionCommand command) {
+    return command.getSchedule().getAdd().hasBatch()
+        || (command.hasPublishDue() && !command.getPublishDue().getForgetOnly())
+        || command.getImportScheduled().getRowsCount() > 0;
+  }
+
+  /** The summary after {@link #apply}. */
+  ScheduleState finish() {
+    return writes.finish();
+  }
+
+  /**
+   * @param log appends a batch, and returns its offset
+   */
+  AppendOutcome apply(PartitionCommand command, ToLongFunction<EventBatch> log) {
+    long nowMs = command.getAgreedTimeUnixMs();
+    if (!isTime(nowMs)) {
+      outcome.setError(ERROR_REASON_INVALID_ARGUMENT);
+    } else if (command.hasSchedule()) {
+      change(command.getSchedule(), nowMs);
+    } else if (command.hasPublishDue()) {
+      publish(command.getPublishDue(), nowMs, log);
+    } else {
+      restore(command.getImportScheduled());
+    }
+    return outcome.build();
+  }
+
+  private static boolean isTime(long ms) {
+    return ms >= 0 && ms <= BatchLimits.TIMESTAMP_MS_MAX;
+  }
+
+  private void change(ScheduleCommand command, long nowMs) {
+    if (command.getName().size() != ScheduledName.HASH_BYTES
+        || !(command.hasAdd() || command.hasRemove())) {
+      outcome.setError(ERROR_REASON_INVALID_ARGUMENT);
+      return;
+    }
+    if (ROUTES.compare(command.getRoute(), state.getRoute()) < 0) {
+      outcome.getScheduleBuilder().setStaleRoute(true);
+      return;
+    }
+    state.setRoute(command.getRoute());
+    ScheduledRow known = writes.rows.named(command.getName());
+    if (known == null && !command.getKnownOnly()) {
+      begin(command, nowMs);
+    } else if (known != null && command.hasAdd()) {
+      repeat(known, command.getAdd());
+    } else if (known != null) {
+      cancel(known, command, nowMs);
+    }
+  }
+
+  private void begin(ScheduleCommand command, long nowMs) {
+    ScheduledRow.Builder row = ScheduledRow.newBuilder().setName(command.getName());
+    AddScheduled add = command.getAdd();
+    if (command.hasAdd()) {
+      row.setStage(SCHEDULED_STAGE_WAITING)
+          .setRequestHash(add.getRequestHash())
+          .setDueUnixMs(add.getDueUnixMs())
+          .setOwner(command.getOwner())
+          .setId(add.getId())
+          .setUser(add.getUser())
+          .setBatch(add.getBatch());
+    } else {
+      row.setStage(SCHEDULED_STAGE_UNKNOWN).setForgetUnixMs(nowMs + REMEMBER_MS);
+    }
+    boolean full =
+        state.getMark().getWaitingEvents() >= WAITING_MAX
+            || state.getWaitingBytes() + add.getSerializedSize() > WAITING_BYTES_MAX;
+    if (!isWellFormed(row)) {
+      outcome.setError(ERROR_REASON_INVALID_ARGUMENT);
+    } else if (ScheduleRows.names(state) >= NAMES_MAX || (command.hasAdd() && full)) {
+      outcome.setError(ERROR_REASON_SCHEDULE_LIMIT);
+    } else {
+      answer(writes.add(row));
+    }
+  }
+
+  private static boolean isWellFormed(ScheduledRowOrBuilder row) {
+    return row.getName().size() == ScheduledName.HASH_BYTES
+        && row.getStageValue() > 0
+        && row.getStage() != ScheduledStage.UNRECOGNIZED
+        && isTime(row.getDueUnixMs())
+        && row.getForgetUnixMs() >= 0
+        && (row.getStage() != SCHEDULED_STAGE_WAITING
+            || (BatchChecks.isWellFormed(row.getBatch()) && row.getBatch().getEventCount() == 1));
+  }
+
+  private void repeat(ScheduledRow known, AddScheduled add) {
+    if (known.getStage() != SCHEDULED_STAGE_UNKNOWN
+        && known.getRequestHash() != add.getRequestHash()) {
+      outcome.setError(ERROR_REASON_SCHEDULE_ID_USED);
+    } else {
+      answer(known);
+    }
+  }
+
+  private void cancel(ScheduledRow known, ScheduleCommand command, long nowMs) {
+    if (!ScheduleWrites.waits(known)) {
+      answer(known);
+    } else if (command.getRemove().getAnyOwner()
+        || Owners.mayUse(command.getOwner(), known.getOwner())) {
+      answer(writes.add(end(known, nowMs).setStage(SCHEDULED_STAGE_CANCELLED)));
+    } else {
+      outcome.setError(ERROR_REASON_PERMISSION_DENIED);
+    }
+  }
+
+  private void answer(ScheduledRow row) {
+    outcome.getScheduleBuilder().setRow(row.toBuilder().clearBatch());
+  }
+
+  /** Removes a waiting row, and returns what is remembered of it. */
+  private ScheduledRow.Builder end(ScheduledRow waiting, long nowMs) {
+    writes.remove(waiting);
+    return ScheduledRow.newBuilder()
+        .setName(waiting.getName())
+        .setRequestHash(waiting.getRequestHash())
+        .setDueUnixMs(waiting.getDueUnixMs())
+        .setForgetUnixMs(nowMs + REMEMBER_MS);
+  }
+
+  private void publish(PublishDue command, long nowMs, ToLongFunction<EventBatch> log) {
+    long left = Math.min(command.getBytesMax(), STEP_BYTES_MAX);
+    ScheduleOutcome.Builder done = outcome.getScheduleBuilder();
+    if (state.hasFirstDue() && !command.getForgetOnly()) {
+      for (ScheduledPlace at : reached(ScheduleRows.DUE, state.getFirstDue(), nowMs, left)) {
+        if (left <= 0) {
+          outcome.setMore(true);
+          return;
+        }
+        ScheduledRow row = writes.rows.indexed(at.getNumber());
+        long offset = log.applyAsLong(row.getBatch());
+        writes.add(end(row, nowMs).setStage(SCHEDULED_STAGE_PUBLISHED).setOffset(offset));
+        left -= ROW_BYTES + row.getSerializedSize();
+        done.setPublishedEvents(done.getPublishedEvents() + 1);
+        done.setPublishedBytes(done.getPublishedBytes() + row.getBatch().getPayload().size());
+      }
+    }
+    if (state.hasFirstForgotten()) {
+      forget(nowMs, left);
+    }
+  }
+
+  private void forget(long nowMs, long bytesMax) {
+    long left = bytesMax;
+    ScheduledPlace first = state.getFirstForgotten();
+    for (ScheduledPlace at : reached(ScheduleRows.FORGOTTEN, first, nowMs, left)) {
+      if (left <= 0) {
+        outcome.setMore(true);
+        return;
+      }
+      writes.remove(writes.rows.indexed(at.getNumber()));
+      state.setForgottenNumber(Math.max(at.getNumber(), state.getForgottenNumber()));
+      left -= ROW_BYTES;
+    }
+  }
+
+  /** The first rows of an index whose time has come: more than the bytes allow, or all. */
+  private List<ScheduledPlace> reached(int index, ScheduledPlace first, long nowMs, long bytes) {
+    List<ScheduledPlace> places = new ArrayList<>();
+    if (first.getTimeUnixMs() <= nowMs) {
+      writes.rows.visit(
+          index,
+          first,
+          at ->
+              at.getTimeUnixMs() <= nowMs
+                  && places.add(at)
+                  && (places.size() - 1L) * ROW_BYTES < bytes);
+    }
+    return places;
+  }
+
+  private void restore(ImportScheduled page) {
+    boolean discards = page.hasDiscard() && page.getDiscard().equals(state.getMark());
+    if (!isOrdered(page)) {
+      outcome.setError(ERROR_REASON_INVALID_ARGUMENT);
+    } else if (page.getAfterNumber() > (discards ? 0 : state.getMark().getLastNumber())) {
+      outcome.setError(ERROR_REASON_SEQUENCE_GAP);
+    } else {
+      if (discards) {
+        writes.removeAll();
+      }
+      page.getRowsList().forEach(this::restore);
+      long last = Math.max(page.getLastNumber(), state.getMark().getLastNumber());
+      outcome.getScheduleBuilder().setMark(state.getMarkBuilder().setLastNumber(last));
+    }
+  }
+
+  private void restore(ScheduledRow row) {
+    if (row.getNumber() > state.getMark().getLastNumber()) {
+      ScheduledRow older = writes.rows.named(row.getName());
+      if (older != null) {
+        writes.remove(older);
+      }
+      writes.put(row);
+    }
+  }
+
+  private static boolean isOrdered(ImportScheduled page) {
+    long last = 0;
+    for (ScheduledRow row : page.getRowsList()) {
+      if (row.getNumber() <= last || !isWellFormed(row)) {
+        return false;
+      }
+      last = row.getNumber();
+    }
+    return last <= page.getLastNumber() && page.getLastNumber() <= BatchChecks.OFFSET_MAX;
+  }
+}

@@ -1,0 +1,139 @@
+package io.flotilla.node.core.log;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.node.store.Keys;
+import io.flotilla.node.store.Table;
+import io.flotilla.node.store.View;
+import io.flotilla.proto.state.v1.ImportScheduled;
+import io.flotilla.proto.state.v1.ScheduleState;
+import io.flotilla.proto.state.v1.ScheduleStateOrBuilder;
+import io.flotilla.proto.state.v1.ScheduledPlace;
+import io.flotilla.proto.state.v1.ScheduledRow;
+import java.nio.ByteBuffer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a partition's scheduled events. After the partition's prefix, a key has its kind, and then:
+ *
+ * <pre>
+ * 1  number                  → ScheduledRow
+ * 2  name                    → number
+ * 3  due time, number        → nothing; for rows that wait
+ * 4  time to forget, number  → nothing; for the other rows
+ * </pre>
+ *
+ * Immutable; any thread.
+ */
+public final class ScheduleRows {
+
+  static final int ROWS = 1;
+  static final int NAMES = 2;
+  static final int DUE = 3;
+  static final int FORGOTTEN = 4;
+
+  /** About what a name takes on the disk, with its indexes and without its event. */
+  private static final int NAME_BYTES = 128;
+
+  private final View view;
+  private final KeyPrefix place;
+
+  ScheduleRows(View view, KeyPrefix place) {
+    this.view = view;
+    this.place = place;
+  }
+
+  /** The approximate size of a partition's rows. */
+  public static long bytes(ScheduleState state) {
+    return state.getWaitingBytes() + NAME_BYTES * names(state);
+  }
+
+  static long names(ScheduleStateOrBuilder state) {
+    return state.getMark().getWaitingEvents() + state.getEndedRows();
+  }
+
+  static ScheduledPlace at(long timeMs, long number) {
+    return ScheduledPlace.newBuilder().setTimeUnixMs(timeMs).setNumber(number).build();
+  }
+
+  byte[] key(int kind, byte[] rest) {
+    return place.key(ByteBuffer.allocate(1 + rest.length).put((byte) kind).put(rest).array());
+  }
+
+  byte[] key(int kind, ScheduledPlace at) {
+    return key(kind, Keys.of(at.getTimeUnixMs(), at.getNumber()));
+  }
+
+  /** Null if the row was replaced or forgotten. */
+  public @Nullable ScheduledRow row(long number) {
+    byte[] row = view.get(Table.QUEUES, key(ROWS, Keys.of(number)));
+    return row == null ? null : parse(row);
+  }
+
+  /** A row that an index of the same view names. */
+  ScheduledRow indexed(long number) {
+    ScheduledRow row = row(number);
+    if (row == null) {
+      throw new IllegalStateException(place.partition() + " lacks scheduled event " + number);
+    }
+    return row;
+  }
+
+  @Nullable ScheduledRow named(ByteString name) {
+    byte[] number = view.get(Table.QUEUES, key(NAMES, name.toByteArray()));
+    return number == null ? null : indexed(Keys.number(number, 0));
+  }
+
+  /** Visits the waiting rows from a place on, for as long as the visitor returns true. */
+  public void waiting(ScheduleState state, ScheduledPlace from, Predicate<ScheduledPlace> visitor) {
+    if (state.hasFirstDue()) {
+      visit(DUE, isBefore(from, state.getFirstDue()) ? state.getFirstDue() : from, visitor);
+    }
+  }
+
+  static boolean isBefore(ScheduledPlace one, ScheduledPlace other) {
+    return one.getTimeUnixMs() == other.getTimeUnixMs()
+        ? one.getNumber() < other.getNumber()
+        : one.getTimeUnixMs() < other.getTimeUnixMs();
+  }
+
+  /** Callers begin at the first row or later, because the store is slow to pass deleted rows. */
+  void visit(int index, ScheduledPlace from, Predicate<ScheduledPlace> visitor) {
+    try (View.Cursor rows = view.scan(Table.QUEUES, key(index, from), key(index + 1, Keys.FIRST))) {
+      boolean more = true;
+      while (more && rows.next()) {
+        ByteBuffer key = ByteBuffer.wrap(rows.key()).position(Long.BYTES + 1);
+        more = visitor.test(at(key.getLong(), key.getLong()));
+      }
+    }
+  }
+
+  /** The rows after a number: as many as fit, and at least one. The view must be a snapshot. */
+  public ImportScheduled page(ScheduleState state, long after, int bytesMax) {
+    ImportScheduled.Builder page = ImportScheduled.newBuilder().setAfterNumber(after);
+    long bytes = 0;
+    try (View.Cursor rows =
+        view.scan(Table.QUEUES, key(ROWS, Keys.of(after + 1)), key(NAMES, Keys.FIRST))) {
+      while (rows.next()) {
+        byte[] stored = rows.value();
+        bytes += stored.length;
+        if (bytes > bytesMax && page.getRowsCount() > 0) {
+          return page.build();
+        }
+        ScheduledRow row = parse(stored);
+        page.addRows(row).setLastNumber(row.getNumber());
+      }
+    }
+    return page.setLastNumber(state.getMark().getLastNumber()).build();
+  }
+
+  private ScheduledRow parse(byte[] row) {
+    try {
+      return ScheduledRow.parseFrom(row);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException(
+          "a scheduled event of " + place.partition() + " cannot be read", e);
+    }
+  }
+}

@@ -53,6 +53,9 @@ record Comparison(Ledger ledger, SimCluster restored, Map<PartitionId, Partition
               source,
               values(found),
               values(wanted));
+          if (complete) {
+            ScheduledWork.check(log, wanted);
+          }
         });
   }
 

@@ -23,6 +23,8 @@ enum Invariant {
   SAME_EVENTS,
   /** A compacted log has the source's last value of each key. No deleted key comes back. */
   SAME_KEYS,
+  /** No restored event is both published and waiting, or published beyond the end. */
+  SCHEDULED_ONCE,
   /** A point has all that came before its round, and nothing that came after its upload. */
   IN_TIME,
   /** No committed offset is beyond the end, or ahead of the output of its worker. */

@@ -47,7 +47,9 @@ record Workload(World world, Source source) {
       return;
     }
     PartitionId id = world.anyOf(all);
-    if (choice < 55) {
+    if (choice < 18 && !world.hasMutant()) { // The mutants would take longer to find.
+      new ScheduledWork(world, cluster()).step(id);
+    } else if (choice < 55) {
       append(id);
     } else if (choice < 72) {
       work(world.anyOf(GROUPS), id, world.anyOf(all));

@@ -66,6 +66,10 @@ final class World implements Time {
     }
   }
 
+  boolean hasMutant() {
+    return mutant != null;
+  }
+
   boolean has(Mutant bug) {
     return bug == mutant;
   }

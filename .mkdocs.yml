@@ -50,6 +50,7 @@ nav:
       - concepts/retries.md
       - concepts/groups.md
       - concepts/work-groups.md
+      - concepts/scheduled-events.md
       - concepts/retention.md
       - concepts/security.md
       - concepts/limits.md
@@ -90,6 +91,7 @@ nav:
       - gRPC API:
           - Overview: reference/grpc.md
           - reference/grpc/producer_service.md
+          - reference/grpc/schedule_service.md
           - reference/grpc/consumer_service.md
           - reference/grpc/group_service.md
           - reference/grpc/admin_service.md

@@ -118,6 +118,15 @@ groups:
           description: "An open event has used 80 % of its retention time, or some were removed in the last hour."
           runbook_url: docs/operating/alerts.md#flotillaeventsexpiring
 
+      - alert: FlotillaScheduledOverdue
+        expr: max by (job) (flotilla_scheduled_overdue_seconds) > 60
+        for: 2m
+        labels: {severity: warn}
+        annotations:
+          summary: Scheduled events of {{ $labels.job }} are overdue.
+          description: "The first one was due {{ $value | humanizeDuration }} ago."
+          runbook_url: docs/operating/alerts.md#flotillascheduledoverdue
+
       - alert: FlotillaBackupBehind
         # Only the metadata leader reports a lag above 0. Without a leader, nothing is backed up.
         expr: >-

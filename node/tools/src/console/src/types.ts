@@ -51,6 +51,8 @@ export interface TopicRow {
   partitions: number;
   replicas: number;
   events: number;
+  /** Events that wait for their due time. */
+  scheduled: number;
   /** On one replica, after compression. */
   bytes: number;
   perSecond: number;

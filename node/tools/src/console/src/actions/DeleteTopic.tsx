@@ -33,7 +33,7 @@ export function DeleteTopic({ topic, id, onClose, onDone }: Props) {
     >
       <p>
         {plural(topic.partitions, 'partition')} with {plural(topic.events, 'event')} will be permanently deleted on all nodes.
-        The groups’ committed offsets for this topic are deleted too. Only a backup can bring them back.
+        {topic.scheduled > 0 && ` That includes all that is scheduled: ${plural(topic.scheduled, 'more event')}.`} The groups’ committed offsets for this topic are deleted too. Only a backup can bring them back.
       </p>
       <Confirm name={name} typed={typed} />
     </Dialog>

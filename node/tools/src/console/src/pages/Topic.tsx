@@ -92,6 +92,7 @@ function Head({ page }: { page: TopicPage }) {
         <p>
           <TopicState topic={topic} /> · {plural(topic.partitions, 'partition')}, {plural(topic.replicas, 'replica')} ·{' '}
           {plural(topic.events, 'event')} · {bytes(topic.bytes)} per replica · {rate(topic.perSecond)}
+          {topic.scheduled > 0 && ` · ${plural(topic.scheduled, 'scheduled event')}`}
         </p>
       </div>
       {here.value?.actions && (

@@ -1,6 +1,7 @@
 package io.flotilla.cluster;
 
 import io.flotilla.client.Admin;
+import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.Handler;
 import io.flotilla.client.NackException;
@@ -12,13 +13,19 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** The work group that the examples of {@code group failing}, retry and skip assume. Stateless. */
-final class ParkedExample {
+/** The failing and the scheduled events that some examples assume. Stateless. */
+final class ExampleEvents {
 
-  private ParkedExample() {}
+  private ExampleEvents() {}
 
-  /** Creates the group anew if the example needs it. */
+  /** Creates what the example needs. */
   static void prepare(List<String> words, String servers) {
+    if (words.contains("reminder-1")) {
+      try (FlotillaClient client = FlotillaClient.connect(servers)) {
+        Event event = Event.of("cart-7", "Hello");
+        client.scheduler().schedule("notifications", "reminder-1", event, Duration.ofDays(1));
+      }
+    }
     if (words.get(0).equals("group") && words.contains("mailer")) {
       try (FlotillaClient client = FlotillaClient.connect(servers)) {
         client.admin().listGroups("mailer").forEach(old -> client.admin().deleteGroup(old.name()));

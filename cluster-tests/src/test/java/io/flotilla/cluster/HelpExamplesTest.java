@@ -112,7 +112,7 @@ class HelpExamplesTest {
         done("publish", "orders", "--value", "for the worker");
         done("subscribe", "orders", "-g", "billing", "--instance-id", "worker-1", "--max", "1");
       }
-      ParkedExample.prepare(words, cluster.servers());
+      ExampleEvents.prepare(words, cluster.servers());
       String typed = words.get(0).equals("group") ? "billing\n" : "orders\n";
       Run run = run(example.inputOr(typed), placed(example.shortened()).words());
       if (removes && words.contains("--dry-run")) {

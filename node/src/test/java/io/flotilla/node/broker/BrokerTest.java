@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.Message;
+import io.flotilla.client.AccessRule;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Quota;
@@ -13,10 +14,12 @@ import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.stream.RequestStream;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.nodes.access.MatrixRow;
 import io.flotilla.nodes.fixture.AuditLines;
 import io.flotilla.nodes.fixture.SecuredNodes;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.Ack;
+import io.flotilla.proto.v1.CancelScheduledRequest;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.FetchOffsetsRequest;
@@ -29,6 +32,8 @@ import io.flotilla.proto.v1.ListUsersRequest;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResponse;
 import io.flotilla.proto.v1.PublishStreamRequest;
+import io.flotilla.proto.v1.ScheduleEventRequest;
+import io.flotilla.proto.v1.ScheduledState;
 import io.flotilla.proto.v1.SubscribeRequest;
 import io.flotilla.proto.v1.WhoAmIRequest;
 import io.grpc.Deadline;
@@ -169,6 +174,42 @@ class BrokerTest {
 
     assertThat(throttled.reason()).isEqualTo(ErrorReason.ERROR_REASON_QUOTA);
     assertThat(throttled.retryAfter()).isBetween(Duration.ofSeconds(100), Duration.ofSeconds(200));
+  }
+
+  @Test
+  void onlyAUserWhoMayDeleteCancelsTheEventsOfOthersAndSchedulingCountsAsPublishing() {
+    List<AccessRule> write = List.of(MatrixRow.rule("write topic:t"));
+    String sam = admin.access().createUser("sam", List.of(), write);
+    String tom = admin.access().createUser("tom", List.of(), write);
+    schedule(sam, "a", "x");
+    schedule(sam, "b", "x");
+
+    try (AuditLines log = new AuditLines()) {
+      assertThat(rejection(() -> cancel(tom, "a"))).hasMessageContaining("tom may not delete");
+      assertThat(cancel(sam, "a")).isEqualTo(ScheduledState.SCHEDULED_STATE_CANCELLED);
+      assertThat(log.with("CancelScheduled", "sam")).hasSize(1);
+    }
+    assertThat(admin.scheduler().list("t").map(one -> one.id() + one.user())).containsOnly("bsam");
+    admin.scheduler().cancel("t", "b");
+    assertThat(admin.scheduler().list("t")).isEmpty();
+
+    admin.access().changeQuota("sam", Quota.NONE.withPublishRate(1_000));
+    schedule(sam, "c", "x".repeat(200_000));
+    assertThat(rejection(() -> schedule(sam, "d", "x")).reason())
+        .isEqualTo(ErrorReason.ERROR_REASON_QUOTA);
+  }
+
+  private static void schedule(String token, String id, String value) {
+    String text =
+        "topic: 't' id: '%s' event { value: '%s' } delay_ms: 9000000".formatted(id, value);
+    call(token, broker.schedule()::scheduleEvent, ScheduleEventRequest.class, text);
+  }
+
+  private static ScheduledState cancel(String token, String id) {
+    String text = "topic: 't' id: '" + id + "'";
+    return call(token, broker.schedule()::cancelScheduled, CancelScheduledRequest.class, text)
+        .getStatus()
+        .getState();
   }
 
   @Test

@@ -97,6 +97,36 @@ class EverydayCommandsTest {
   }
 
   @Test
+  void anEventIsScheduledListedAndCancelled() {
+    String later = "publish reminders --create --key cart-7 --value Hello --in 24h --id first";
+    assertThat(run(0, later)).contains("scheduled event first in reminders-0 for ");
+    run(0, later);
+    assertThat(run(1, later.replace("24h", "1h"))).contains("first", "SCHEDULE_ID_USED");
+    run(0, "publish reminders --value Bye --at 2999-01-01T10:00");
+
+    assertThat(run(0, "scheduled list reminders")).contains("first", "cart-7", "2999-01-01");
+    assertThat(run(0, "topic describe reminders")).contains("scheduled 2 events");
+    assertThat(run(3, "topic delete reminders --dry-run")).contains("2 scheduled events");
+    assertThat(run(1, "scheduled cancel reminders first")).contains("no event first with this key");
+    assertThat(run(0, "scheduled cancel reminders first --key cart-7")).contains("is cancelled");
+    assertThat(run(1, later)).contains("is cancelled");
+    for (String wrong : List.of("--in 1h", "--value a --id a", "--value a --in 1h --partition 0")) {
+      run(2, "publish reminders " + wrong);
+    }
+  }
+
+  @Test
+  void pausedEventsArePublishedWhenTheyAreResumed() {
+    run(0, "topic create paused --set schedule.paused=true");
+    run(0, "publish paused --value now --in 0s");
+    assertThat(run(0, "scheduled list paused")).contains("flotilla scheduled resume paused");
+
+    assertThat(run(0, "scheduled resume --all")).contains("paused");
+
+    assertThat(run(0, "subscribe paused --from earliest --max 1")).contains("now");
+  }
+
+  @Test
   void aMisspelledNameGetsASuggestion() {
     run(0, "publish logs --create --value a");
     run(0, "subscribe logs --group billing --from earliest --max 1");

@@ -344,7 +344,8 @@ class RestoreTest {
     eventually(() -> source.values("orders"), values -> !values.isEmpty());
 
     // On a slow machine, the source has published it before the point.
-    assertThat(target.values("orders").size() + target.schedules().waiting("orders").size()).isEqualTo(2);
+    assertThat(target.values("orders").size() + target.schedules().waiting("orders").size())
+        .isEqualTo(2);
     target.backup().promoteCluster(PromoteClusterRequest.getDefaultInstance());
     eventually(() -> target.schedules().waiting("orders"), List.of("later")::equals);
     assertThat(target.values("orders")).containsExactly("0=soon");

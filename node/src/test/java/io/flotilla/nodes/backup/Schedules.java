@@ -2,16 +2,16 @@ package io.flotilla.nodes.backup;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.proto.v1.CancelScheduledRequest;
-import java.time.Duration;
-import java.util.stream.IntStream;
-import java.util.List;
 import io.flotilla.proto.v1.ListScheduledRequest;
 import io.flotilla.proto.v1.ScheduleEventRequest;
 import io.flotilla.proto.v1.ScheduleServiceGrpc;
 import io.flotilla.proto.v1.ScheduledEvent;
 import io.flotilla.proto.v1.ScheduledState;
-import java.util.concurrent.TimeUnit;
 import io.flotilla.proto.v1.TopicSettings;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
 /** The steps of the stories about a cluster's scheduled events. */
 record Schedules(BackedCluster cluster) {

@@ -102,6 +102,21 @@ class ScheduledEventsTest extends ClusterFixture {
   }
 
   @Test
+  void theManualsExampleCancelsItsReminder() {
+    client.admin().createTopic(NewTopic.of("reminders", 1));
+
+    // --8<-- [start:schedule]
+    Scheduler scheduler = client.scheduler();
+    Event reminder = Event.of("cart-7", "Your cart is waiting.");
+    scheduler.schedule("reminders", "first-reminder", reminder, Duration.ofHours(24));
+
+    ScheduleStatus status = scheduler.cancel("reminders", "first-reminder", "cart-7");
+    // --8<-- [end:schedule]
+
+    assertThat(status.state()).isEqualTo(CANCELLED);
+  }
+
+  @Test
   void aCancellationHoldsAlsoIfItArrivesFirst() {
     String topic = topic().getName();
     scheduler.schedule(topic, "a", Event.of("a"), DAY);

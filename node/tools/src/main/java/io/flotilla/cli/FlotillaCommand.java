@@ -17,6 +17,7 @@ import io.flotilla.cli.group.GroupCommand;
 import io.flotilla.cli.local.UpCommand;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.publish.PublishCommand;
+import io.flotilla.cli.scheduled.ScheduledCommands;
 import io.flotilla.cli.search.GetCommand;
 import io.flotilla.cli.search.SearchCommand;
 import io.flotilla.cli.subscribe.SubscribeCommand;
@@ -87,6 +88,10 @@ final class FlotillaCommand {
             "publish",
             "Publishes events: the lines of a file or of standard input, or one given by --value.",
             () -> new PublishCommand())
+        .with(
+            "scheduled",
+            "Lists and cancels events that are published later.",
+            () -> ScheduledCommands.table())
         .with(
             "subscribe",
             "Shows the events of a topic, first stored ones and then live ones, until Ctrl-C.",

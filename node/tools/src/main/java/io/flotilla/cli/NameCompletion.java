@@ -43,6 +43,7 @@ final class NameCompletion {
           2:publish:* | 2:get:* | 2:search:* | 2:verify:* | *:subscribe:*) kind=topic ;;
           3:topic:describe | 3:topic:alter | 3:topic:trim | *:topic:delete) kind=topic ;;
           3:topic:move-leader | 3:topic:restore | *:topic:resume-retention) kind=topic ;;
+          3:scheduled:list | 3:scheduled:cancel | *:scheduled:resume) kind=topic ;;
           3:explain:partition) kind=topic behind=- ;;
           3:group:describe | 3:group:reset | 3:group:delete | 3:explain:group) kind=group ;;
           *:explain:error) kind=reason ;;
@@ -110,6 +111,8 @@ final class NameCompletion {
       __fish_seen_subcommand_from group' -f -a '(__flotilla_names group)'
       complete -c flotilla -n '__fish_seen_subcommand_from explain; and \
       __fish_seen_subcommand_from error' -f -a '(__flotilla_names reason)'
+      complete -c flotilla -n '__fish_seen_subcommand_from scheduled; and \
+      __fish_seen_subcommand_from list cancel resume' -f -a '(__flotilla_names topic)'
       complete -c flotilla -l group -s g -x -a '(__flotilla_names group)'
       complete -c flotilla -l node -x -a '(__flotilla_names node)'
       complete -c flotilla -n '__fish_seen_subcommand_from move-leader' -l to -x \

@@ -91,6 +91,11 @@ public enum Check {
       true,
       "start workers, and retry or skip parked events; or keep events for longer:"
           + " flotilla topic alter"),
+  SCHEDULED_OVERDUE(
+      "ScheduledOverdue",
+      true,
+      "after a restore: flotilla scheduled resume TOPIC. Otherwise look for a full disk or a wrong"
+          + " clock"),
   BACKUP_BEHIND(
       "BackupBehind",
       true,

@@ -43,6 +43,7 @@ public final class Checks {
     findings.add(KafkaCheck.addresses(cluster, evidence.nodes()));
     findings.add(GroupCheck.lagging(evidence));
     findings.addAll(WorkChecks.all(evidence, cluster.clock()));
+    findings.add(ScheduleCheck.overdue(cluster));
     findings.addAll(BackupChecks.all(evidence.backup(), cluster));
     return findings;
   }

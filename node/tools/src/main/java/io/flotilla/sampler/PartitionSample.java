@@ -55,6 +55,14 @@ public record PartitionSample(
         : replicas.stream().mapToLong(ReplicaDescription::logStartOffset).max().orElse(0);
   }
 
+  /** How many scheduled events wait, by the replica that has applied most. */
+  public long scheduledEvents() {
+    return replicas.stream()
+        .max(Comparator.comparingLong(ReplicaDescription::appliedIndex))
+        .map(ReplicaDescription::scheduledEvents)
+        .orElse(0L);
+  }
+
   /** The bytes of its events on its leader; without one, on its largest replica. */
   public long storedBytes() {
     ReplicaDescription leader = leader();

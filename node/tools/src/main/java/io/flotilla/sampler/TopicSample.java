@@ -29,6 +29,11 @@ public record TopicSample(TopicDescription description, List<PartitionSample> pa
     return partitions.stream().mapToLong(each -> Math.max(0, each.end() - each.start())).sum();
   }
 
+  /** How many scheduled events wait. */
+  public long scheduledEvents() {
+    return partitions.stream().mapToLong(PartitionSample::scheduledEvents).sum();
+  }
+
   public long leaderless() {
     return partitions.stream().filter(each -> each.leader() == null).count();
   }

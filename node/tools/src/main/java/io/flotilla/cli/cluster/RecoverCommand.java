@@ -232,6 +232,7 @@ final class RecoverCommand extends ClusterAction<RecoverCommand.Output> {
     lines.add("Later events that were only on the lost nodes are permanently lost.");
     lines.add("Work groups may get acknowledged events again.");
     lines.add("A recovered dead-letter topic may lack events that were settled as copied to it.");
+    lines.add("Scheduled events may be lost, published again, or no longer cancelled.");
     if (reply.partitions().stream().anyMatch(row -> row.node() != null)) {
       lines.add("New events get their offsets. A reader that is past END gets HISTORY_LOST.");
       lines.add("If a program saves only an offset, set that back to END at most.");

@@ -7,6 +7,7 @@ import io.flotilla.cli.error.ErrorReport;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Text;
+import io.flotilla.cli.scheduled.ScheduleOutput;
 import io.flotilla.client.Compression;
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
@@ -14,12 +15,14 @@ import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.Header;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerOptions;
+import io.flotilla.client.ScheduleStatus;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
@@ -31,7 +34,7 @@ import picocli.CommandLine.TypeConversionException;
       "flotilla publish notifications --key 1 --value 'Chloé liked your photo.'",
       "flotilla publish notifications events.ndjson.zst --format ndjson"
     },
-    seeAlso = {"flotilla subscribe", "flotilla topic create"})
+    seeAlso = {"flotilla subscribe", "flotilla scheduled", "flotilla topic create"})
 public final class PublishCommand extends ClusterAction<PublishOutput> {
 
   /** How long to wait for responses to events in flight after Ctrl-C. */
@@ -123,8 +126,12 @@ public final class PublishCommand extends ClusterAction<PublishOutput> {
       description = "Creates the topic if it is missing, with the cluster's defaults.")
   boolean create;
 
+  @Mixin Later later = new Later();
+
   /** Set when some events failed. It is part of the error's first line. */
   private String counts = "";
+
+  private boolean scheduling;
 
   @Override
   protected String topic() {
@@ -133,7 +140,10 @@ public final class PublishCommand extends ClusterAction<PublishOutput> {
 
   @Override
   protected String intent() {
-    return "publish to \"" + topic + "\"" + counts;
+    // After a lost response, the id is needed to repeat or cancel the event.
+    return scheduling
+        ? "schedule event \"" + later.id() + "\" in \"" + topic + "\""
+        : "publish to \"" + topic + "\"" + counts;
   }
 
   @Override
@@ -143,6 +153,9 @@ public final class PublishCommand extends ClusterAction<PublishOutput> {
           "cannot publish --value together with a file or --format",
           "--value is the only event of the call, and its bytes are stored as they are",
           "leave one of them out");
+    }
+    if (later.isGiven()) {
+      return schedule(client, printer);
     }
     boolean created = TopicCheck.require(client.admin(), topic, create, printer.terminal());
     Tally tally = new Tally();
@@ -174,6 +187,42 @@ public final class PublishCommand extends ClusterAction<PublishOutput> {
     } finally {
       var unused = tally.conclude();
     }
+  }
+
+  private ExitCode schedule(FlotillaClient client, Printer printer) throws IOException {
+    if ((later.delay == null) == (later.at == null)) {
+      throw cannot("a scheduled event needs either --in or --at", "give one, such as --in 24h");
+    }
+    if (value == null) {
+      throw cannot("--in and --at schedule one event", "give it with --value TEXT, @FILE or -");
+    }
+    if (partition != null || producerName != null) {
+      throw cannot(
+          "a scheduled event is placed and named by its key and id",
+          "leave --partition and --producer out");
+    }
+    boolean created = TopicCheck.require(client.admin(), topic, create, printer.terminal());
+    byte[] keyBytes = Publishing.utf8(key);
+    byte[] bytes = OneValue.of(value, printer.terminal().in());
+    long started = System.nanoTime();
+    scheduling = true;
+    ScheduleStatus status =
+        later.schedule(client.scheduler(), topic, new Event(keyBytes, bytes, headers, null));
+    ScheduleOutput scheduled = ScheduleOutput.of(later.id(), status);
+    int events = status.state() == ScheduleStatus.State.CANCELLED ? 0 : 1;
+    printer.one(
+        new PublishOutput(
+            topic,
+            events,
+            events,
+            events * (bytes.length + (keyBytes == null ? 0L : keyBytes.length)),
+            (System.nanoTime() - started) / 1_000_000,
+            status.partition(),
+            status.offset(),
+            created,
+            scheduled),
+        scheduled.text(topic, utc()));
+    return events == 0 ? ExitCode.NO : ExitCode.DONE;
   }
 
   private ProducerOptions options() {

@@ -2,6 +2,7 @@ package io.flotilla.cli.publish;
 
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Text;
+import io.flotilla.cli.scheduled.ScheduleOutput;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +17,8 @@ record PublishOutput(
     @Doc("Time from the first event read to the last acknowledgement.") long elapsedMs,
     @Doc("The partition of the event; null when there were several.") @Nullable Integer partition,
     @Doc("Its offset there; null when there were several.") @Nullable Long offset,
-    @Doc("The topic did not exist and was created.") boolean topicCreated) {
+    @Doc("The topic did not exist and was created.") boolean topicCreated,
+    @Doc("The event of --in or --at; otherwise null.") @Nullable ScheduleOutput scheduled) {
 
   List<String> text() {
     String where =

@@ -106,7 +106,8 @@ final class Publishing {
         elapsedMs,
         only == null ? null : only.partition(),
         only == null ? null : only.offset(),
-        created);
+        created,
+        null);
   }
 
   private Event complete(Event event) {

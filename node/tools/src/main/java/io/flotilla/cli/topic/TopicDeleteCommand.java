@@ -45,6 +45,7 @@ final class TopicDeleteCommand extends ClusterAction<List<TopicDeleteCommand.Out
       @Doc("The name it had.") String name,
       @Doc("The id it had; 0 when there is none.") long topicId,
       @Doc("How many partitions it had.") int partitions,
+      @Doc("How many scheduled events waited in it.") long scheduledEvents,
       @Doc("False with --dry-run, or when the deletion was rejected.") boolean deleted,
       @Doc("The error reason, for `flotilla explain error`; null unless it was rejected.")
           @Nullable String rejected,
@@ -89,7 +90,7 @@ final class TopicDeleteCommand extends ClusterAction<List<TopicDeleteCommand.Out
     if (!yes && !dryRun) {
       confirmation(names.size()).requireTerminal(terminal);
     }
-    Map<String, TopicDescription> known = known(client.admin());
+    Map<String, TopicDescription> known = known(client.admin(), true);
     if (!yes && !dryRun && !known.isEmpty()) {
       describe(known.values(), terminal);
       confirmation(known.size()).ask(terminal, () -> ids(client.admin()));
@@ -106,12 +107,14 @@ final class TopicDeleteCommand extends ClusterAction<List<TopicDeleteCommand.Out
   }
 
   /** Describes the named topics that exist. If only one is named, throws if it does not exist. */
-  private Map<String, TopicDescription> known(Admin admin) {
+  private Map<String, TopicDescription> known(Admin admin, boolean sizes) {
     Set<String> wanted = Set.copyOf(names);
     List<TopicDescription> found =
         names.size() == 1
-            ? List.of(admin.describeTopic(names.get(0)))
-            : admin.listTopics().stream().filter(topic -> wanted.contains(topic.name())).toList();
+            ? List.of(admin.describeTopic(names.get(0), sizes))
+            : admin.listTopics("", sizes).stream()
+                .filter(topic -> wanted.contains(topic.name()))
+                .toList();
     return found.stream().collect(Collectors.toMap(TopicDescription::name, topic -> topic));
   }
 
@@ -138,13 +141,14 @@ final class TopicDeleteCommand extends ClusterAction<List<TopicDeleteCommand.Out
         result.name(),
         topic == null ? result.topicId() : topic.topicId(),
         topic == null ? 0 : topic.partitionCount(),
+        topic == null ? 0 : topic.scheduledEvents(),
         !dryRun && result.rejection() == null,
         TopicRejections.reason(result),
         result.restorableUntil());
   }
 
   private Set<Long> ids(Admin admin) {
-    return known(admin).values().stream()
+    return known(admin, false).values().stream()
         .map(TopicDescription::topicId)
         .collect(Collectors.toSet());
   }
@@ -156,7 +160,12 @@ final class TopicDeleteCommand extends ClusterAction<List<TopicDeleteCommand.Out
             + (names.size() == 1 ? "topic " + names.get(0) : Text.count(topics.size(), "topic"))
             + " with "
             + Text.count(partitions, "partition")
+            + scheduled(topics.stream().mapToLong(TopicDescription::scheduledEvents).sum())
             + " and all events, permanently. Only a backup can bring them back.");
+  }
+
+  private static String scheduled(long events) {
+    return events == 0 ? "" : ", " + Text.count(events, "scheduled event");
   }
 
   private TypedName confirmation(int topics) {
@@ -175,7 +184,10 @@ final class TopicDeleteCommand extends ClusterAction<List<TopicDeleteCommand.Out
         done.size() == 1
             ? "topic " + first.name() + " (id " + first.topicId() + ", "
             : Text.count(done.size(), "topic") + " (";
-    String size = Text.count(partitions, "partition") + ")";
+    String size =
+        Text.count(partitions, "partition")
+            + scheduled(done.stream().mapToLong(Output::scheduledEvents).sum())
+            + ")";
     if (!first.deleted()) {
       return List.of("would delete " + what + size + ". Nothing changed.");
     }

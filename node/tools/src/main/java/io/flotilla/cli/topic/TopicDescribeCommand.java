@@ -58,7 +58,8 @@ final class TopicDescribeCommand extends WatchableAction<TopicDetail> {
             topic.partitions().stream().map(p -> row(p, starts, ends)).toList(),
             SettingText.rows(topic.settings(), topic.ownSettings()),
             topic.storedBytes(),
-            topic.restore());
+            topic.restore(),
+            topic.scheduledEvents());
     printer.one(detail, d -> text(d, printer.wide()));
   }
 
@@ -129,6 +130,10 @@ final class TopicDescribeCommand extends WatchableAction<TopicDetail> {
                     + ", "
                     + Text.bytes((bytes - evicted) * topic.replicationFactor())
                     + " with all replicas"));
+    if (topic.scheduledEvents() > 0) {
+      String events = Text.count(topic.scheduledEvents(), "event");
+      lines.add("scheduled " + events + "; see flotilla scheduled list " + topic.name());
+    }
     lines.add("created   " + Text.time(topic.created(), utc()));
     for (TopicDetail.SettingRow setting : topic.settings()) {
       lines.add(

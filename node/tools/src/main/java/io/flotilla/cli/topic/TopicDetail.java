@@ -17,7 +17,8 @@ record TopicDetail(
     @Doc("Its settings.") List<SettingRow> settings,
     @Doc("Bytes of its events on one replica, after compression; null if not known.")
         @Nullable Long storedBytes,
-    @Doc("The id of the restore that fills it; empty if it is open.") String restore) {
+    @Doc("The id of the restore that fills it; empty if it is open.") String restore,
+    @Doc("How many scheduled events wait.") long scheduledEvents) {
 
   /** One setting. */
   @Doc("A setting.")

@@ -1,6 +1,7 @@
 package io.flotilla.client;
 
 import io.flotilla.client.internal.common.Arguments;
+import io.flotilla.client.internal.common.Deadlines;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -244,9 +245,7 @@ public final class WorkOptions {
   }
 
   private static void between(String name, Duration found, long leastMs, Duration most) {
-    Arguments.duration(name, found, Duration.ofMillis(leastMs));
-    if (found.compareTo(most) > 0) {
-      throw new IllegalArgumentException(name + " must be at most " + most + ", found " + found);
-    }
+    Arguments.duration(name, found, Duration.ZERO);
+    Arguments.range(name + " in ms", Deadlines.nanos(found) / 1_000_000, leastMs, most.toMillis());
   }
 }

@@ -111,6 +111,22 @@ class KafkaRecordsTest {
   }
 
   @Test
+  void aWorkGroupProcessesTheEventsOfAKafkaProducer() {
+    client.admin().createTopic(NewTopic.of("jobs", 3));
+    try (var producer = cluster.producer("compression.type", "lz4")) {
+      for (String value : List.of("first", "second", "third")) {
+        var unused = producer.send(new ProducerRecord<>("jobs", "ada", value));
+      }
+    }
+
+    String said =
+        cluster.nodes.flotilla(
+            0, "work", "jobs", "-g", "jobs", "--concurrency=3", "--max=3", "--", "cat");
+
+    assertThat(said).isEqualTo("first\nsecond\nthird\n3 events acknowledged\n");
+  }
+
+  @Test
   void everyReaderGetsWhatWasWrittenWithEachCodec() throws Exception {
     TopicPartition codecs = topic("codecs");
     List<String> all = new ArrayList<>();

@@ -237,9 +237,11 @@ public final class LeasingWorker implements Worker {
   /** Begins no more events. Does not wait. */
   public void closing() {
     synchronized (monitor) {
-      closed = true;
       if (handler == null) {
         markFinished();
+      } else if (!closed) {
+        closed = true;
+        session.drain();
       }
       monitor.notifyAll();
     }
@@ -256,10 +258,8 @@ public final class LeasingWorker implements Worker {
   }
 
   private void finish() {
-    closed = true;
+    closing();
     boolean interrupted = Thread.interrupted(); // An interrupt is a usual way to end run().
-    leases.releaseWaiting();
-    session.flushSoon();
     if (!await(() -> leases.running() == 0, options.closeTimeout())) {
       LOG.warn(
           "interrupting {} handlers; their events will be delivered again. closeTimeout is {}"
@@ -276,7 +276,6 @@ public final class LeasingWorker implements Worker {
           leases.unconfirmed(),
           options.group());
     }
-    leases.releaseWaiting();
     session.leave();
     await(session::hasLeft, LEAVE_MAX);
     if (interrupted) {

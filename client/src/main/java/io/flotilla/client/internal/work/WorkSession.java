@@ -16,6 +16,7 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.StartFrom;
 import io.flotilla.proto.v1.AckResult;
+import io.flotilla.proto.v1.Drain;
 import io.flotilla.proto.v1.JoinWork;
 import io.flotilla.proto.v1.Joined;
 import io.flotilla.proto.v1.LeaveGroup;
@@ -63,6 +64,7 @@ final class WorkSession {
   private int failures;
   private long joinedNanos;
   private boolean flushDue;
+  private boolean draining;
   private boolean leaving;
   private int telling; // threads that are about to call the listener, or are in it
 
@@ -93,8 +95,21 @@ final class WorkSession {
       if (!leaving && failure == null && stream == null) {
         stream = new WorkStream(cluster.topology().anyServer(), join(), this);
         stream.open(cluster.channels());
+        if (draining) {
+          drain();
+        }
       }
     }
+  }
+
+  /** Asks for no more events, and releases those that have not begun. */
+  void drain() {
+    draining = true;
+    if (stream != null) {
+      stream.send(WorkRequest.newBuilder().setDrain(Drain.getDefaultInstance()).build());
+    }
+    leases.releaseWaiting();
+    flushSoon();
   }
 
   private JoinWork join() {
@@ -151,6 +166,9 @@ final class WorkSession {
         case RESPONSE_NOT_SET -> {
           // A heartbeat, or unknown to this client version.
         }
+      }
+      if (draining) {
+        leases.releaseWaiting();
       }
       telling++;
       changed.run();

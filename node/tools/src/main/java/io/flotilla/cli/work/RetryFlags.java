@@ -24,19 +24,19 @@ final class RetryFlags {
 
   @Option(
       names = "--min-backoff",
-      paramLabel = "TIME",
+      paramLabel = "DURATION",
       description = "The wait after the first failure. It doubles each time. Default: 1s.")
   @Nullable Duration minBackoff;
 
   @Option(
       names = "--max-backoff",
-      paramLabel = "TIME",
+      paramLabel = "DURATION",
       description = "The longest wait. Default: 5m.")
   @Nullable Duration maxBackoff;
 
   @Option(
       names = "--lease",
-      paramLabel = "TIME",
+      paramLabel = "DURATION",
       description =
           "How long the command may take. Then it is killed, and the event is delivered again."
               + " Default: 10m.")

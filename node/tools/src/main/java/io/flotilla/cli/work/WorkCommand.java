@@ -79,13 +79,13 @@ public final class WorkCommand extends ClusterAction<WorkOutput> {
 
   @Option(
       names = "--until-idle",
-      paramLabel = "TIME",
+      paramLabel = "DURATION",
       description = "Stops when no event has come for this long, also if some wait for a retry.")
   Duration untilIdle = NEVER;
 
   @Option(
       names = "--stop-timeout",
-      paramLabel = "TIME",
+      paramLabel = "DURATION",
       description =
           "How long running commands may go on after Ctrl-C or SIGTERM. Then they are killed, and"
               + " their events are delivered again. Default: 30s.")

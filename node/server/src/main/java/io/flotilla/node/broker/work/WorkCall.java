@@ -202,6 +202,7 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
               .answer(
                   request.getRelease().getAckIdsList(),
                   WorkChecks.answer(AnswerKind.ANSWER_KIND_RELEASE));
+      case DRAIN -> joined().window.stop();
       case LEAVE -> leave();
       case REQUEST_NOT_SET -> throw FlotillaException.invalid("the request is empty");
     }

@@ -74,6 +74,7 @@ class ScheduledEventsTest extends ClusterFixture {
         .until(
             () ->
                 IntStream.rangeClosed(1, 3)
+                    .filter(cluster::runs)
                     .mapToObj(node -> cluster.router(node).image().existingTopic(topic, 0))
                     .allMatch(known -> known.settings().getSchedulePaused() == paused));
   }
@@ -211,7 +212,7 @@ class ScheduledEventsTest extends ClusterFixture {
   }
 
   @Test
-  void theNextLeaderPublishesWhatWasPausedInOrder() {
+  void theNextLeaderAndARestartedNodePublishWhatIsDue() {
     Topic topic = create(1, 3).getTopic();
     String name = topic.getName();
     pause(name, true);
@@ -219,12 +220,22 @@ class ScheduledEventsTest extends ClusterFixture {
     scheduler.schedule(name, "a", Event.of("a"), Instant.EPOCH);
     scheduler.schedule(name, "b", Event.of(large), Duration.ZERO);
     scheduler.schedule(name, "c", Event.of("c"), Duration.ofMillis(20));
+    String spread = topic().getName(); // Each node has the only replica of one partition.
+    pause(spread, true);
+    List<String> ids = List.of("0", "1", "2", "3", "4", "5", "6", "7");
+    assertThat(ids.stream().map(id -> scheduler.schedule(spread, id, Event.of(id), Duration.ZERO)))
+        .extracting(ScheduleStatus::partition)
+        .contains(0, 1, 2);
     int leader = leader(topic, 0);
 
-    cluster.restart(leader);
+    cluster.kill(leader);
 
     assertThat(scheduler.list(name)).hasSize(3);
     pause(name, false);
+    pause(spread, false);
     awaitEvents(name, "a", large, "c");
+    cluster.begin(leader).join();
+    await().atMost(Duration.ofSeconds(30)).until(() -> scheduler.list(spread).findAny().isEmpty());
+    assertThat(LocalCluster.read(client, spread)).containsExactlyInAnyOrderElementsOf(ids);
   }
 }

@@ -1,12 +1,13 @@
 package io.flotilla.doctor;
 
-import com.google.common.collect.Comparators;
 import io.flotilla.client.ClusterDescription;
 import io.flotilla.client.ReplicaDescription;
 import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 
 /** Finds scheduled events that should have been published. The alert does the same. Pure. */
 final class ScheduleCheck {
@@ -23,7 +24,10 @@ final class ScheduleCheck {
     for (ReplicaDescription replica : cluster.replicas()) {
       if (replica.role() == ReplicaDescription.Role.LEADER) {
         events += replica.scheduledEvents();
-        overdue.merge(replica.topic(), replica.scheduledOverdue(), Comparators::max);
+        overdue.merge(
+            replica.topic(),
+            replica.scheduledOverdue(),
+            BinaryOperator.maxBy(Comparator.naturalOrder()));
       }
     }
     overdue.values().removeIf(time -> time.compareTo(OVERDUE_WARN) <= 0);

@@ -48,7 +48,7 @@ public record ScheduleCalls(UnaryCalls unary, Duration timeout) implements Sched
   /** Rounds up, so that no event is early. The cluster rejects values that are out of range. */
   private static long ms(Duration time) {
     long ms = TimeUnit.MILLISECONDS.convert(time);
-    return ms < Long.MAX_VALUE && time.getNano() % 1_000_000 != 0 ? ms + 1 : ms;
+    return ms < Long.MAX_VALUE && time.toNanosPart() % 1_000_000 != 0 ? ms + 1 : ms;
   }
 
   private static ScheduleEventRequest.Builder request(String topic, String id, Event event) {

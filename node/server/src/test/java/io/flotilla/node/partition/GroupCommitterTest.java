@@ -313,6 +313,21 @@ class GroupCommitterTest {
   }
 
   @Test
+  void scheduledEventsWaitForAFullDiskButCanBeCancelled() {
+    rejection = new FlotillaException(ErrorReason.ERROR_REASON_DISK_FULL, "node 2 is full");
+    PartitionCommand.Builder command = PartitionCommand.newBuilder();
+    command.getPublishDueBuilder();
+    assertThat(committer.command(command.build())).isCompletedExceptionally();
+    command.getScheduleBuilder().getAddBuilder().getBatchBuilder();
+    assertThat(committer.command(command.build())).isCompletedExceptionally();
+
+    command.getScheduleBuilder().getRemoveBuilder();
+    responses.add(committer.command(command.build()));
+
+    assertThat(entries()).containsExactly(1);
+  }
+
+  @Test
   void nothingIsProposedWhileADiskIsFullButTrimsAre() {
     rejection = new FlotillaException(ErrorReason.ERROR_REASON_DISK_FULL, "node 2 is full");
     append(100);

@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "A restore pauses scheduled events, because it may bring back some that were published or",
-      "cancelled later. Cancel those first. After this command, overdue events are published at once."
+      "cancelled later. Cancel those first. Overdue events are then published at once."
     })
 @Examples(
     value = {"flotilla scheduled resume notifications", "flotilla scheduled resume --all"},

@@ -118,6 +118,18 @@ final class DiagnosisTest {
     found(Check.REPLICAS_STUCK, Verdict.WARN, "partition orders-0: node 2, which keeps");
   }
 
+  @Test
+  void aScheduledEventIsReportedWhenItIsMinutesLate() {
+    replicas.set(0, withScheduled(Duration.ofSeconds(5)));
+    assertThat(row(Check.SCHEDULED_OVERDUE).result()).isEqualTo("ok");
+    replicas.set(0, withScheduled(Duration.ofMinutes(5)));
+    found(Check.SCHEDULED_OVERDUE, Verdict.WARN, "a scheduled event of topic orders was due 5");
+  }
+
+  private static ReplicaDescription withScheduled(Duration overdue) {
+    return new ReplicaDescription("orders", 0, 1, Role.LEADER, 1, 0, 9, 0, 9, 0, 0, 7, overdue);
+  }
+
   private Diagnosis.Row row(Check check) {
     return diagnose().checks().stream()
         .filter(row -> row.check().equals(check.label()))

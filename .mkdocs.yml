@@ -94,6 +94,7 @@ nav:
           - reference/grpc/schedule_service.md
           - reference/grpc/consumer_service.md
           - reference/grpc/group_service.md
+          - reference/grpc/work_service.md
           - reference/grpc/admin_service.md
           - reference/grpc/cluster_service.md
           - reference/grpc/backup_service.md

@@ -16,7 +16,11 @@ import io.flotilla.client.GroupOptions;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.StartPosition;
+import io.flotilla.client.TopicChange;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.client.TopicSettings;
+import io.flotilla.client.WorkOptions;
+import io.flotilla.client.Worker;
 import io.flotilla.nodes.fixture.SecuredNodes;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
@@ -98,6 +102,29 @@ class DeniedTopicTest {
       awaitPartitions(member, 2);
 
       assertThat(lost).containsExactly(new TopicPartition("log-b", 0));
+    }
+  }
+
+  @Test
+  void aRefusalToAddPartitionsNamesNoWorkGroupThatTheCallerMayNotDescribe() throws Exception {
+    admin.admin().createTopic(NewTopic.of("jobs", 1));
+    var alter = new AccessRule(Operation.OPERATION_ALTER, Resource.RESOURCE_TOPIC, "jobs", false);
+    TopicChange grow =
+        TopicChange.of("jobs", TopicSettings.NONE).withPartitions(2).withValidateOnly(true);
+    try (Worker worker = admin.worker(WorkOptions.of("secret-plan", "jobs"));
+        FlotillaClient owner =
+            node.client(admin.access().createUser("olga", List.of(), List.of(alter)))) {
+      new Thread(() -> worker.run(event -> {})).start();
+      await()
+          .atMost(SOON)
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> admin.admin().alterTopic(grow))
+                      .hasMessageContaining("secret-plan"));
+
+      assertThatThrownBy(() -> owner.admin().alterTopic(grow))
+          .hasMessageContaining("has an ordered work group,")
+          .hasMessageNotContaining("secret-plan");
     }
   }
 

@@ -122,6 +122,7 @@ class WorkOperationsTest {
       assertThat(run(1, "explain group mail"))
           .contains("key \"anna\" waits for mail-0@0", "flotilla group skip mail mail 0@0")
           .doesNotContain("subscribes", "\033");
+      assertThat(run(0, "group describe mail -o ndjson")).contains("\"falling_behind\":false");
       assertThat(run(1, "doctor --only EventsParked --fail-on warn"))
           .contains("work group mail has 1 parked event");
 

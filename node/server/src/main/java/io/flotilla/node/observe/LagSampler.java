@@ -107,7 +107,7 @@ final class LagSampler {
           if (row.hasWork()) {
             WorkSample sample = WorkSample.of(row.getWork(), retentionUsed(partition, lag));
             counts.merge(group, sample, WorkSample::plus);
-            lag = workLag(partition, group, row, lag.events(), known);
+            lag = lag.events() == 0 ? lag : workLag(partition, group, row, known);
           }
           sums.merge(group, lag, Lag::plus);
         }
@@ -132,22 +132,16 @@ final class LagSampler {
     return left == 0 ? Lag.NONE : new Lag(left, now.appendMs());
   }
 
-  /**
-   * @param retained the events from the first open one on that the log still has
-   */
-  private Lag workLag(
-      Partition partition, String group, OffsetState row, long retained, Map<Key, Oldest> known) {
-    long open = Math.min(retained, partition.highWatermark() - WorkRows.settled(row));
-    if (open <= 0) {
+  /** Counts all open events, but takes the age only from keys that are not parked. */
+  private Lag workLag(Partition partition, String group, OffsetState row, Map<Key, Oldest> known) {
+    long open =
+        WorkRows.openEvents(row.getWork(), partition.logStartOffset(), partition.highWatermark());
+    if (open == 0) {
       return Lag.NONE;
     }
     Key place = new Key(partition.id(), group, true);
     long stamp = row.getWork().getVersion() + partition.logStartOffset(); // Neither ever falls.
-    Supplier<Waiting> read =
-        () ->
-            partition
-                .committedOffsets()
-                .waitingFrom(row.getWork().getProgress().getWaitingOffset());
+    Supplier<Waiting> read = () -> partition.committedOffsets().waitingFor(group, row);
     return new Lag(open, waiting(place, stamp, read, known).appendMs());
   }
 

@@ -166,7 +166,9 @@ final class GroupLag {
     double published =
         Math.max(0, snapshot.getEndOffset() - since.getEndOffset()) * MS_A_SECOND / ms;
     result.setConsumedPerSecond(consumed).setPublishedPerSecond(published);
-    if (lag > 0) {
+    boolean onlyParked =
+        result.getWork().getParkedEvents() > 0 && result.getOldestUnprocessedUnixMs() == 0;
+    if (lag > 0 && !onlyParked) {
       double gain = consumed - published;
       result.setCatchUpMs(gain > 0 ? Math.round(lag / gain * MS_A_SECOND) : -1);
     }

@@ -97,14 +97,14 @@ const COLUMNS: Column<FailingRow>[] = [
   {
     head: 'Event',
     cell: ({ topic, partition, offset }) => (
-      <a href={href(['topics', topic], { partition, from: 'offset', at: offset })}>
+      <a class="whole" href={href(['topics', topic], { partition, from: 'offset', at: offset })}>
         {topic}-{partition}@{offset}
       </a>
     ),
   },
   { head: 'Key', cell: ({ key }) => (key === null ? <span class="muted">-</span> : <span class="prose">{key}</span>) },
   { head: 'Attempts', right: true, cell: ({ attempts }) => number(attempts) },
-  { head: 'Next try', cell: next },
+  { head: 'Next try', cell: (row) => <span class="whole">{next(row)}</span> },
   {
     head: 'Reason',
     cell: ({ reason, deadLetterError }) => <span class="prose">{deadLetterError ? `not copied: ${deadLetterError}; ${reason}` : reason}</span>,

@@ -161,6 +161,7 @@ record ClusterTarget(BackupNode node, BackupPeers peers) implements RestoreTarge
             : topic.isRestoring()
                 && (command.hasImportBatches()
                     || command.hasImportOffsets()
+                    || command.hasImportWork()
                     || command.hasImportScheduled());
     if (!fits) {
       throw FlotillaException.invalid(image.nameOf(id) + " is not being restored");

@@ -55,6 +55,7 @@ public final class SavedPartition {
         }
         offsetParts.set(part);
       }
+      case WORK -> offsetParts.set(part);
       case GROUPS -> {
         if (entry.getGroups().getAfterGroup().isEmpty()) {
           groups.clear();
@@ -122,7 +123,7 @@ public final class SavedPartition {
     return parts;
   }
 
-  /** The parts with its last committed offsets. Not to be changed. */
+  /** The parts with its last committed offsets and open events. Not to be changed. */
   public BitSet offsetParts() {
     return offsetParts;
   }

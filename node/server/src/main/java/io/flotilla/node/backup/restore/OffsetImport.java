@@ -49,7 +49,7 @@ final class OffsetImport {
   private static final int FLUSH_BYTES = 1 << 20;
   private static final int TOPICS_A_COMMAND = 100;
 
-  private record Page(PartitionCopy copy, ImportOffsets offsets) {}
+  private record Page(PartitionCopy copy, PartitionCommand.Builder command) {}
 
   private final SavedCluster saved;
   private final RestoreTarget target;
@@ -58,6 +58,9 @@ final class OffsetImport {
 
   /** For each consumer group, the topics to record, by their ids here. */
   private final Map<String, Map<Integer, GroupTopic>> topics = new TreeMap<>();
+
+  /** The work groups among them. The point's coordinator may be behind, and not know the kind. */
+  private final Map<String, Boolean> unordered = new HashMap<>();
 
   private int bytes;
 
@@ -206,8 +209,13 @@ final class OffsetImport {
         parts,
         (part, entry) -> {
           PartitionCopy copy = byId.get(entry.getPartitionId());
-          if (copy != null && entry.hasOffsets() && copy.saved.offsetParts().get(part)) {
+          if (copy == null || !copy.saved.offsetParts().get(part)) {
+            return;
+          }
+          if (entry.hasOffsets()) {
             add(copy, entry.getOffsets());
+          } else if (entry.hasWork()) { // It is ignored if its group's offset was left out.
+            add(new Page(copy, copy.command().setImportWork(entry.getWork())));
           }
         });
   }
@@ -218,8 +226,16 @@ final class OffsetImport {
             .filter(one -> isLive(one.getGroup(), one.getState().getGeneration()))
             .toList();
     live.forEach(offset -> note(offset.getGroup(), copy));
-    pages.add(new Page(copy, page.toBuilder().clearOffsets().addAllOffsets(live).build()));
-    bytes += page.getSerializedSize();
+    live.stream()
+        .filter(one -> one.getState().hasWork())
+        .forEach(one -> unordered.put(one.getGroup(), one.getState().getWork().getUnordered()));
+    var offsets = page.toBuilder().clearOffsets().addAllOffsets(live);
+    add(new Page(copy, copy.command().setImportOffsets(offsets)));
+  }
+
+  private void add(Page page) {
+    pages.add(page);
+    bytes += page.command().build().getSerializedSize();
     if (bytes >= FLUSH_BYTES) {
       flush();
     }
@@ -230,11 +246,12 @@ final class OffsetImport {
     Map<String, Long> born = createGroups();
     List<PartitionCommand> commands = new ArrayList<>();
     for (Page page : pages) {
-      ImportOffsets.Builder offsets = page.offsets().toBuilder();
-      for (SavedOffset.Builder one : offsets.getOffsetsBuilderList()) {
-        one.getStateBuilder().setGeneration(requireNonNull(born.get(one.getGroup())));
+      if (page.command().hasImportOffsets()) {
+        for (var one : page.command().getImportOffsetsBuilder().getOffsetsBuilderList()) {
+          one.getStateBuilder().setGeneration(requireNonNull(born.get(one.getGroup())));
+        }
       }
-      commands.add(page.copy().command().setImportOffsets(offsets).build());
+      commands.add(page.command().build());
     }
     List<AppendOutcome> outcomes = target.commit(commands);
     for (int i = 0; i < pages.size(); i++) {
@@ -244,6 +261,7 @@ final class OffsetImport {
     }
     pages.clear();
     topics.clear();
+    unordered.clear();
     bytes = 0;
   }
 
@@ -287,6 +305,11 @@ final class OffsetImport {
       if (group.hasKafka()) {
         command.setKafka(group.getKafka());
       }
+    }
+    if (group != null && group.hasWork()) {
+      command.setWork(group.getWork());
+    } else if (unordered.containsKey(name)) {
+      command.clearKafka().getWorkBuilder().setUnordered(unordered.get(name));
     }
     return command(name, ConsumerGroupCommand.newBuilder().setImportGroup(command));
   }

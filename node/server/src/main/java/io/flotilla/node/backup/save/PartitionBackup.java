@@ -10,15 +10,18 @@ import io.flotilla.node.core.log.Histories;
 import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.OffsetRows;
+import io.flotilla.node.core.log.SavedWork;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Snapshot;
 import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.ImportBatches;
+import io.flotilla.proto.state.v1.ImportWork;
 import io.flotilla.proto.state.v1.ManifestEntry;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.SavedLog;
+import io.flotilla.proto.state.v1.SavedOffset;
 import io.flotilla.proto.state.v1.ScheduleMark;
 import io.flotilla.proto.state.v1.Segment;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -86,7 +89,7 @@ final class PartitionBackup {
     }
   }
 
-  /** Step 1: adds the committed offsets to the manifest, if they have changed. */
+  /** Step 1: adds the committed offsets and open events to the manifest, if they have changed. */
   void noteOffsets() {
     HashCode now =
         addIfChanged(
@@ -123,18 +126,39 @@ final class PartitionBackup {
   private HashCode visit(
       BiFunction<View, String, ManifestEntry.Builder> pages, Consumer<ManifestEntry.Builder> each) {
     Hasher hash = Hashing.sha256().newHasher();
+    Consumer<ManifestEntry.Builder> hashed =
+        page -> {
+          hash.putBytes(page.build().toByteArray());
+          each.accept(page);
+        };
     String after = "";
     do {
       ManifestEntry.Builder page;
       try (Snapshot snapshot = log.snapshot()) {
         page = pages.apply(snapshot, after);
       }
-      hash.putBytes(page.build().toByteArray());
       after =
           page.hasOffsets() ? page.getOffsets().getLastGroup() : page.getGroups().getLastGroup();
-      each.accept(page);
+      hashed.accept(page);
+      page.getOffsets().getOffsetsList().forEach(row -> visitWork(row, hashed));
     } while (!after.isEmpty());
     return hash.hash();
+  }
+
+  /** Passes the pages of a work group's open events on. A consumer group has none. */
+  private void visitWork(SavedOffset row, Consumer<ManifestEntry.Builder> each) {
+    long end = row.getState().getWork().getScannedOffset();
+    for (long next = row.getState().getOffset(); next < end; ) {
+      ImportWork page;
+      try (Snapshot snapshot = log.snapshot()) {
+        page = SavedWork.page(snapshot, id, row.getGroup(), next, end);
+      }
+      if (page == null) {
+        return;
+      }
+      next = page.getEndOffset();
+      each.accept(ManifestEntry.newBuilder().setWork(page));
+    }
   }
 
   /** Step 2 begins: sets the end up to which this round backs up. */

@@ -1,6 +1,5 @@
 package io.flotilla.node.broker.work;
 
-
 import io.flotilla.node.broker.group.JoinChecks;
 import io.flotilla.node.broker.member.MemberSession;
 import io.flotilla.node.broker.stream.AdmittedStream;

@@ -98,7 +98,7 @@ final class CommittedOffsetTable {
   }
 
   /** Replaces the rows of a range of names by restored ones. */
-  ErrorReason replace(ImportOffsets command, long timeMs, WriteBatch batch) {
+  ErrorReason replace(ImportOffsets command, long timeMs, long version, WriteBatch batch) {
     byte[] from = OffsetRows.key(place, command.getAfterGroup() + "\0");
     byte[] to =
         command.getLastGroup().isEmpty()
@@ -124,7 +124,8 @@ final class CommittedOffsetTable {
       }
     }
     for (SavedOffset saved : command.getOffsetsList()) {
-      OffsetState row = saved.getState().toBuilder().setCommittedUnixMs(timeMs).build();
+      OffsetState row =
+          SavedWork.restored(saved.getState(), version).setCommittedUnixMs(timeMs).build();
       count(row, 1);
       batch.put(
           Table.COMMITTED_OFFSETS, OffsetRows.key(place, saved.getGroup()), row.toByteArray());

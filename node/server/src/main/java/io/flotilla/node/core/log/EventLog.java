@@ -15,6 +15,7 @@ import io.flotilla.proto.state.v1.Compact;
 import io.flotilla.proto.state.v1.HistoryList;
 import io.flotilla.proto.state.v1.ImportBatches;
 import io.flotilla.proto.state.v1.ImportOffsets;
+import io.flotilla.proto.state.v1.ImportWork;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
@@ -228,14 +229,24 @@ final class EventLog {
   }
 
   /** Sets committed offsets of a backup. */
-  AppendOutcome importOffsets(long commandTimeMs, ImportOffsets command, WriteBatch batch) {
+  AppendOutcome importOffsets(
+      long commandTimeMs, long version, ImportOffsets command, WriteBatch batch) {
     ErrorReason error =
         mayImport()
-            ? committedOffsets.replace(command, commandTimeMs, batch)
+            ? committedOffsets.replace(command, commandTimeMs, version, batch)
             : ErrorReason.ERROR_REASON_POLICY_VIOLATION;
     if (error == ErrorReason.ERROR_REASON_UNSPECIFIED) {
       put(state.toBuilder().setImporting(true), batch);
     }
+    return AppendOutcome.newBuilder().setError(error).build();
+  }
+
+  /** Sets open events of a work group whose offset was imported. */
+  AppendOutcome importWork(long version, ImportWork page, WriteBatch batch) {
+    ErrorReason error =
+        mayImport()
+            ? SavedWork.restore(page, place, version, state, batch)
+            : ErrorReason.ERROR_REASON_POLICY_VIOLATION;
     return AppendOutcome.newBuilder().setError(error).build();
   }
 

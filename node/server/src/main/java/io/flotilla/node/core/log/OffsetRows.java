@@ -72,6 +72,9 @@ public final class OffsetRows {
         if (row.hasKafka()) {
           kept.setKafka(row.getKafka().toBuilder().setLeaderEpoch(-1));
         }
+        if (row.hasWork()) {
+          kept.setWork(SavedWork.kept(row.getWork()));
+        }
         SavedOffset saved =
             SavedOffset.newBuilder().setGroup(group(rows.key())).setState(kept).build();
         bytes += saved.getSerializedSize();

@@ -151,7 +151,9 @@ public final class PartitionRaftGroupMachine implements StateMachine {
               log.offsetCommand(timeMs, version, command.getCommittedOffset(), batch);
           case BEGIN_BACKUP, ADD_SEGMENT, END_BACKUP, EVICT -> log.backup(command, batch);
           case IMPORT_BATCHES -> log.importBatches(command.getImportBatches(), batch);
-          case IMPORT_OFFSETS -> log.importOffsets(timeMs, command.getImportOffsets(), batch);
+          case IMPORT_OFFSETS ->
+              log.importOffsets(timeMs, version, command.getImportOffsets(), batch);
+          case IMPORT_WORK -> log.importWork(version, command.getImportWork(), batch);
           case SCHEDULE, PUBLISH_DUE, IMPORT_SCHEDULED -> schedule(log, entry, command, batch);
           case CONSUMER_GROUP -> {
             log.ensureStateRow(batch);

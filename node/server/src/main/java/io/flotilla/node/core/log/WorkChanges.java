@@ -5,10 +5,12 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.Attempts;
 import io.flotilla.proto.state.v1.EventAttempts;
+import io.flotilla.proto.state.v1.ImportWork;
 import io.flotilla.proto.state.v1.Lease;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetRange;
 import io.flotilla.proto.state.v1.OffsetState;
+import io.flotilla.proto.state.v1.OpenEvents;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.ResolveFailing;
 import io.flotilla.proto.state.v1.ResolvedFailing;
@@ -113,8 +115,7 @@ public final class WorkChanges {
     work.setDeadLetteredEvents(work.getDeadLetteredEvents() + command.getDeadLetteredCount());
     List<Long> ended = new ArrayList<>(command.getReleasedList());
     for (EventAttempts one : command.getFailedList()) {
-      require(isOpen(one.getOffset()) && one.getSerializedSize() <= ATTEMPTS_BYTES_MAX);
-      put(one.getOffset(), one.getAttempts());
+      failed(one);
       ended.add(one.getOffset());
     }
     ended.forEach(this::endLease);
@@ -145,6 +146,31 @@ public final class WorkChanges {
     }
     work.setScannedOffset(scanned).setOpenEvents(work.getOpenEvents() + count);
     work.setExpiredEvents(work.getExpiredEvents() + trimmed);
+  }
+
+  /** Applies a page of a backup that begins at the scanned offset. */
+  void restore(ImportWork page) {
+    long from = page.getFromOffset();
+    long end = page.getEndOffset();
+    require(from < end && page.getOpenCount() <= SavedWork.BLOCKS_A_PAGE);
+    for (OpenEvents events : page.getOpenList()) {
+      require(events.getBlock() >= 0 && events.getBlock() <= end / WorkRows.BLOCK_OFFSETS);
+      require(events.getOpen().size() <= WorkRows.BLOCK_OFFSETS / Byte.SIZE);
+      for (int bit : BitSet.valueOf(events.getOpen().toByteArray()).stream().toArray()) {
+        long offset = events.getBlock() * WorkRows.BLOCK_OFFSETS + bit;
+        require(offset >= from && offset < end && !isOpen(offset));
+        block(offset).open.set(bit);
+        work.setOpenEvents(work.getOpenEvents() + 1);
+      }
+    }
+    page.getFailingList().forEach(this::failed);
+    work.setScannedOffset(end);
+    write();
+  }
+
+  private void failed(EventAttempts event) {
+    require(isOpen(event.getOffset()) && event.getSerializedSize() <= ATTEMPTS_BYTES_MAX);
+    put(event.getOffset(), event.getAttempts());
   }
 
   private void lease(Lease lease) {

@@ -15,6 +15,7 @@ import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.RaftGroupCommand;
 import io.flotilla.proto.state.v1.RaftGroupOutcome;
+import io.flotilla.proto.state.v1.WorkCommand;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
@@ -80,6 +81,24 @@ class LogPropertiesTest {
         });
   }
 
+  /** A claim, whose version is known, and a dispatcher's command that may not fit. */
+  private static RaftGroupCommand randomWork(Random random, int entry, long timeMs) {
+    long first = entry / 2 + random.nextInt(3);
+    WorkCommand.Builder work =
+        WorkCommand.newBuilder()
+            .setVersion((entry + 1L) << 20)
+            .addFound(WorkChangesTest.range(first, 3))
+            .setScannedOffset(first + 3)
+            .addAcked(first)
+            .addReleased(random.nextInt(1 + entry / 2))
+            .addFailed(WorkChangesTest.parked(first + random.nextInt(3), "no"))
+            .addLeases(WorkChangesTest.lease(first + 2));
+    return Machine.command(
+        timeMs,
+        CommittedOffsetsTest.on(WorkChangesTest.claim(entry).setGroup("work")),
+        CommittedOffsetsTest.on(CommittedOffsetsTest.of(0).setGroup("work").setWork(work)));
+  }
+
   /** Segments of P0, and imports into a partition that gets no appends. */
   private static PartitionCommand randomBackupCommand(Random random, int entry) {
     int run = entry / 100 + random.nextInt(2);
@@ -107,7 +126,7 @@ class LogPropertiesTest {
     for (int i = 0; i < ENTRIES; i++) {
       timeMs += random.nextInt(20) == 0 ? Producers.STEP_MS_MAX : random.nextInt(20) - 5;
       entries.add(
-          switch (random.nextInt(10)) {
+          switch (random.nextInt(11)) {
             case 0 -> Machine.command(timeMs, randomTrim(random, i), randomTrim(random, i));
             case 1, 2 ->
                 Machine.command(
@@ -118,6 +137,7 @@ class LogPropertiesTest {
                     randomBackupCommand(random, i),
                     randomBackupCommand(random, i),
                     randomBackupCommand(random, i));
+            case 4 -> randomWork(random, i, timeMs);
             default -> randomEntry(random, next, timeMs);
           });
     }

@@ -100,6 +100,19 @@ class LogStagingTest {
   }
 
   @Test
+  void theOpenEventsOfAWorkGroupAreReplacedToo() {
+    WorkChangesTest.begin(old, 1, 1_000);
+    WorkChangesTest.begin(peer, 2, 2_000);
+    stage(P0);
+
+    moveIn();
+    assertThat(new WorkRows(old.store, P0, "g").blocks(0, 10))
+        .hasSize(2)
+        .isEqualTo(new WorkRows(peer.store, P0, "g").blocks(0, 10));
+    assertThat(StoreRows.of(old.store, Table.QUEUES)).hasSize(2);
+  }
+
+  @Test
   void aPartitionThatWasDroppedMeanwhileIsRemoved() {
     append(old, P0, 3);
     append(old, P1, 2);

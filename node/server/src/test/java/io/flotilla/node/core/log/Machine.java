@@ -20,9 +20,11 @@ import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
 import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
+import java.util.zip.CRC32C;
 
 /**
  * A group's state machine on an in-memory store, driven like the adapter: apply, commit, publish.
@@ -165,6 +167,17 @@ public final class Machine {
   /** Events without identity. */
   public static AppendBatch anonymous(EventBatch batch) {
     return AppendBatch.newBuilder().setBatch(batch).setFirstSequence(-1).build();
+  }
+
+  /** A batch whose producer has changed it before the checksum. */
+  public static EventBatch withChecksum(EventBatch.Builder batch) {
+    ByteBuffer header = ByteBuffer.allocate(20);
+    header.putInt(batch.getCompressionValue()).putInt(batch.getEventCount());
+    header.putInt(batch.getUncompressedBytes()).putLong(batch.getMaxTimestampUnixMs());
+    CRC32C crc = new CRC32C();
+    crc.update(header.flip());
+    crc.update(batch.getPayload().toByteArray());
+    return batch.setCrc32C((int) crc.getValue()).build();
   }
 
   /** A batch of events with these timestamps. */

@@ -14,11 +14,9 @@ import io.flotilla.node.model.HeapCharge;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -37,16 +35,7 @@ class TimeLookupTest {
 
   /** A batch whose header claims a larger timestamp than its events have. */
   private static EventBatch claiming(long maxTimestamp, EventBatch batch) {
-    CRC32C crc = new CRC32C();
-    ByteBuffer header = ByteBuffer.allocate(20);
-    header.putInt(batch.getCompressionValue()).putInt(batch.getEventCount());
-    header.putInt(batch.getUncompressedBytes()).putLong(maxTimestamp);
-    crc.update(header.flip());
-    crc.update(batch.getPayload().toByteArray());
-    return batch.toBuilder()
-        .setMaxTimestampUnixMs(maxTimestamp)
-        .setCrc32C((int) crc.getValue())
-        .build();
+    return Machine.withChecksum(batch.toBuilder().setMaxTimestampUnixMs(maxTimestamp));
   }
 
   @Test

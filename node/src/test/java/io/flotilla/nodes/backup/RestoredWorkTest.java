@@ -1,0 +1,236 @@
+package io.flotilla.nodes.backup;
+
+import static io.flotilla.nodes.backup.BackedCluster.clusterAt;
+import static io.flotilla.nodes.backup.BackedCluster.eventually;
+import static io.flotilla.nodes.backup.BackedCluster.files;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.node.bucket.FaultyBucket;
+import io.flotilla.nodes.work.StubWorker;
+import io.flotilla.proto.types.v1.Event;
+import io.flotilla.proto.types.v1.PartitionOffset;
+import io.flotilla.proto.v1.ConsumerGroup;
+import io.flotilla.proto.v1.DescribeGroupRequest;
+import io.flotilla.proto.v1.FailingSelection;
+import io.flotilla.proto.v1.GroupAdminServiceGrpc;
+import io.flotilla.proto.v1.GroupPartition;
+import io.flotilla.proto.v1.JoinWork;
+import io.flotilla.proto.v1.LeasedEvent;
+import io.flotilla.proto.v1.ListFailingRequest;
+import io.flotilla.proto.v1.Nack;
+import io.flotilla.proto.v1.PromoteClusterRequest;
+import io.flotilla.proto.v1.RestoreTopicRequest;
+import io.flotilla.proto.v1.SkipEventsRequest;
+import io.flotilla.proto.v1.TopicSettings;
+import io.flotilla.proto.v1.WorkServiceGrpc;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A restored work group goes on where it stood, whatever the order in which it settled events. */
+@Timeout(90)
+class RestoredWorkTest {
+  private static final Duration WEEK = Duration.ofDays(7);
+
+  @TempDir static Path dir;
+  private static BackedCluster source;
+  private static BackedCluster target;
+  private static int groups;
+
+  private final String group = "billing-" + groups++;
+  private Path url = dir;
+  private FaultyBucket bucket;
+
+  @BeforeAll
+  static void startClusters() throws Exception {
+    source = new BackedCluster(1, dir.resolve("source"));
+    target = new BackedCluster(1, dir.resolve("target"));
+  }
+
+  @AfterAll
+  static void stopClusters() {
+    source.close();
+    target.close();
+  }
+
+  @BeforeEach
+  void createTheTopics() throws IOException {
+    url = Files.createTempDirectory(dir, "bucket");
+    bucket = FaultyBucket.at(url);
+    source.create("orders");
+    source.create("dead");
+  }
+
+  @AfterEach
+  void forgetAll() {
+    bucket.heal();
+    source.clear();
+    target.clear();
+    bucket.close();
+  }
+
+  /** A value such as "a1" has its letter as the key. */
+  private static void publish(BackedCluster cluster, String... values) {
+    for (String value : values) {
+      ByteString bytes = ByteString.copyFromUtf8(value);
+      cluster.publish(
+          "orders", 0, Event.newBuilder().setKey(bytes.substring(0, 1)).setValue(bytes));
+    }
+  }
+
+  private StubWorker worker(BackedCluster cluster, String deadLetterTopic) {
+    return new StubWorker(
+        cluster.channel(),
+        JoinWork.newBuilder()
+            .setGroup(group)
+            .addTopics("orders")
+            .setConcurrency(10)
+            .setDeadLetterTopic(deadLetterTopic));
+  }
+
+  private static Nack.Builder giveUp() {
+    return Nack.newBuilder().setReason("no such card").setNoRetry(true);
+  }
+
+  private GroupPartition progress(BackedCluster cluster) {
+    return describe(cluster).getPartitions(0);
+  }
+
+  private ConsumerGroup describe(BackedCluster cluster) {
+    return GroupAdminServiceGrpc.newBlockingStub(cluster.channel())
+        .describeGroup(DescribeGroupRequest.newBuilder().setGroup(group).build())
+        .getGroup();
+  }
+
+  private List<String> failing(BackedCluster cluster) {
+    return WorkServiceGrpc.newBlockingStub(cluster.channel())
+        .listFailing(ListFailingRequest.newBuilder().setGroup(group).build())
+        .getEventsList()
+        .stream()
+        .map(one -> one.getOffset() + " " + one.getState() + " " + one.getReason())
+        .toList();
+  }
+
+  private long skipTheFirst(BackedCluster cluster) {
+    var first =
+        FailingSelection.newBuilder().setTopic("orders").addEvents(PartitionOffset.newBuilder());
+    return WorkServiceGrpc.newBlockingStub(cluster.channel())
+        .skipEvents(SkipEventsRequest.newBuilder().setGroup(group).setSelection(first).build())
+        .getChangedEvents();
+  }
+
+  /** Leaves a1 parked with a2 behind it, b1 acked, c1 dead-lettered, and d1 with the worker. */
+  private StubWorker workOutOfOrder() {
+    publish(source, "a1", "a2", "b1");
+    try (StubWorker worker = worker(source, "")) {
+      worker.nack(worker.next("a1"), giveUp());
+      worker.ack(worker.next("b1"));
+    }
+    publish(source, "c1", "d1");
+    StubWorker worker = worker(source, "dead");
+    worker.nack(worker.next("c1"), giveUp());
+    worker.next("d1");
+    eventually(() -> progress(source), now -> now.getWork().getDeadLetteredEvents() == 1);
+    return worker;
+  }
+
+  private void assertGoesOn(BackedCluster cluster) {
+    assertThat(failing(cluster)).containsExactly("0 FAILING_STATE_PARKED no such card");
+    assertThat(progress(cluster).getWork().getDeadLetteredEvents()).isEqualTo(1);
+    assertThat(cluster.values("dead")).containsExactly("0=c1");
+    assertThat(describe(cluster).getWork()).isTrue();
+    publish(cluster, "e1");
+    try (StubWorker worker = worker(cluster, "dead")) {
+      worker.ack(worker.next("d1"));
+      worker.ack(worker.next("e1"));
+      assertThat(skipTheFirst(cluster)).isEqualTo(1);
+      worker.ack(worker.next("a2"));
+    }
+    assertThat(progress(cluster).getCommittedOffset()).isEqualTo(6);
+  }
+
+  @Test
+  void aRestoredClusterRepeatsNothingThatWasSettled() throws IOException {
+    source.start(url, WEEK);
+    try (StubWorker worker = workOutOfOrder()) {
+      source.now();
+      List<Path> manifests = files(url, "m-");
+      worker.release(worker.events().get(1));
+      LeasedEvent again = worker.next("d1");
+      source.now();
+      assertThat(files(url, "m-")).as("leases are not saved").isEqualTo(manifests);
+
+      source.stop();
+      worker.ack(again);
+    }
+    target.restore(clusterAt(url));
+
+    assertGoesOn(target);
+  }
+
+  @Test
+  void aRestoredTopicHasItsWorkGroup() {
+    source.start(url, WEEK);
+    try (StubWorker worker = workOutOfOrder()) {
+      source.delete("orders");
+      worker.awaitExpired(worker.events().get(1));
+    }
+    source.restore(RestoreTopicRequest.newBuilder().setTopic("orders"));
+
+    assertGoesOn(source);
+  }
+
+  @Test
+  void aStandbyFollowsAWorkGroup() {
+    source.start(url, WEEK);
+    publish(source, "a1", "a2", "b1");
+    try (StubWorker worker = worker(source, "")) {
+      worker.nack(worker.next("a1"), giveUp());
+      LeasedEvent open = worker.next("b1");
+      source.now();
+      String id = target.restore(clusterAt(url).setFollow(true)).getId();
+      eventually(() -> target.restore(id), standby -> standby.getCheckedUnixMs() > 0);
+      worker.ack(open);
+    }
+    publish(source, "c1", "d1");
+    try (StubWorker worker = worker(source, "dead")) {
+      worker.nack(worker.next("c1"), giveUp());
+      eventually(() -> progress(source), now -> now.getWork().getDeadLetteredEvents() == 1);
+      worker.release(worker.next("d1"));
+      source.now();
+      target.backup().promoteCluster(PromoteClusterRequest.getDefaultInstance());
+    }
+
+    assertGoesOn(target);
+  }
+
+  @Test
+  void evictedEventsWaitForTheBucketAndUseNoAttempt() {
+    source.alter("orders", TopicSettings.newBuilder().setLocalBytes(0));
+    publish(source, "a1", "a2");
+    source.start(url, WEEK);
+    eventually(() -> source.replicas("orders").get(0), one -> one.getStoredBytes() == 0);
+    bucket.fail((kind, name) -> kind == FaultyBucket.Kind.GET && name.contains("/s-"));
+
+    try (StubWorker worker = worker(source, "")) {
+      eventually(() -> progress(source), now -> now.getWork().getObstacle().contains("offset 0"));
+      assertThat(worker.events()).isEmpty();
+      assertThat(failing(source)).isEmpty();
+      bucket.heal();
+
+      worker.ack(worker.next("a1"));
+      worker.ack(worker.next("a2"));
+      assertThat(worker.events()).extracting(LeasedEvent::getDeliveryAttempt).containsOnly(1);
+    }
+  }
+}

@@ -11,13 +11,19 @@ import org.jspecify.annotations.Nullable;
  *
  * @param partitionId see {@link PartitionId#toLong}; the other components are those of LeaseId
  */
-public record AckId(long partitionId, int recoveries, long offset, long number, long key) {
+public record AckId(
+    long partitionId, int recoveries, boolean exclusive, long offset, long number, long key) {
   private static final int BYTES = 4 * Long.BYTES + Integer.BYTES;
   private static final int CHARS = BYTES / 3 * 4;
 
   public static AckId of(long partitionId, LeaseId lease) {
     return new AckId(
-        partitionId, lease.getRecoveries(), lease.getOffset(), lease.getNumber(), lease.getKey());
+        partitionId,
+        lease.getRecoveries(),
+        lease.getExclusive(),
+        lease.getOffset(),
+        lease.getNumber(),
+        lease.getKey());
   }
 
   /** Returns null if the text is no ack id. */
@@ -28,14 +34,23 @@ public record AckId(long partitionId, int recoveries, long offset, long number, 
     } catch (IllegalArgumentException notBase64) {
       return null;
     }
-    return bytes.remaining() != BYTES
-        ? null
-        : new AckId(
-            bytes.getLong(), bytes.getInt(), bytes.getLong(), bytes.getLong(), bytes.getLong());
+    if (bytes.remaining() != BYTES) {
+      return null;
+    }
+    long partitionId = bytes.getLong();
+    int both = bytes.getInt();
+    return new AckId(
+        partitionId,
+        both >>> 1,
+        (both & 1) != 0,
+        bytes.getLong(),
+        bytes.getLong(),
+        bytes.getLong());
   }
 
   public String text() {
-    ByteBuffer bytes = ByteBuffer.allocate(BYTES).putLong(partitionId).putInt(recoveries);
+    int both = (recoveries << 1) | (exclusive ? 1 : 0);
+    ByteBuffer bytes = ByteBuffer.allocate(BYTES).putLong(partitionId).putInt(both);
     return Base64.getUrlEncoder()
         .encodeToString(bytes.putLong(offset).putLong(number).putLong(key).array());
   }
@@ -46,6 +61,7 @@ public record AckId(long partitionId, int recoveries, long offset, long number, 
         .setNumber(number)
         .setRecoveries(recoveries)
         .setKey(key)
+        .setExclusive(exclusive)
         .build();
   }
 }

@@ -126,7 +126,6 @@ record Grants(
                 .setLease(leases.id(lease))
                 .setEvent(event)
                 .setDeliveries(attempts.getDeliveries())
-                .setExclusive(lease.getExclusive())
                 .setDeadLetter(lease.getDeadLetter())
                 .setReason(lease.getDeadLetter() ? attempts.getReason() : ""));
   }

@@ -58,6 +58,7 @@ final class Leases {
         .setNumber(lease.getNumber())
         .setRecoveries(recoveries)
         .setKey(lease.getKey())
+        .setExclusive(lease.getExclusive())
         .build();
   }
 

@@ -44,6 +44,7 @@ final class Scanner {
   private long checkFrom = KeyQueues.NONE;
   private long checkedRemovals = -1;
   private long checkedMs;
+  private boolean hasParked; // since then; an event may have been removed while it had a lease
 
   Scanner(WorkLog log, EventCache events, KeyQueues keys, ReadyEvents ready, Leases leases) {
     this.log = log;
@@ -163,12 +164,13 @@ final class Scanner {
     if (checkedRemovals < 0 || step.work.getFailingEvents() == 0) {
       checkedRemovals = removals;
       checkedMs = step.nowMs - CHECK_MS_MIN;
-    } else if (removals != checkedRemovals
+    } else if ((removals != checkedRemovals || (hasParked && removals > 0))
         && checkFrom == KeyQueues.NONE
         && step.nowMs - checkedMs >= CHECK_MS_MIN) {
       checkedRemovals = removals;
       checkedMs = step.nowMs;
       checkFrom = 0;
+      hasParked = false;
       events.clear();
     }
     if (checkFrom == KeyQueues.NONE) {
@@ -202,5 +204,7 @@ final class Scanner {
     step.command.setScannedOffset(Math.max(cursor, step.work.getScannedOffset()));
     found.clear();
     unstored = 0;
+    hasParked |=
+        step.command.getFailedList().stream().anyMatch(one -> one.getAttempts().getParked());
   }
 }

@@ -100,6 +100,7 @@ public final class WorkerWindow {
     if (partition.held.putIfAbsent(id, false) == null) {
       partition.keys.add(id.key());
       held++;
+      exclusive = id.exclusive() ? id : exclusive;
     }
   }
 
@@ -286,7 +287,6 @@ public final class WorkerWindow {
         queue(partition, id, Answer.newBuilder().setKind(AnswerKind.ANSWER_KIND_RELEASE), false);
       } else {
         hold(partition, id);
-        exclusive = event.getExclusive() ? id : exclusive;
         events.add(event);
       }
     }

@@ -1,0 +1,250 @@
+package io.flotilla.node.simulation.work;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.batch.BatchCodec;
+import io.flotilla.batch.BatchOffsets;
+import io.flotilla.node.core.Applied;
+import io.flotilla.node.core.StoreRows;
+import io.flotilla.node.core.group.Groups;
+import io.flotilla.node.core.log.LogReader;
+import io.flotilla.node.core.log.Machine;
+import io.flotilla.node.core.log.OffsetRows;
+import io.flotilla.node.core.log.PartitionRaftGroupMachine;
+import io.flotilla.node.core.log.WorkRows;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.simulation.SimStore;
+import io.flotilla.node.simulation.work.Ledger.Kind;
+import io.flotilla.node.simulation.work.World.Fault;
+import io.flotilla.node.store.Table;
+import io.flotilla.node.store.View;
+import io.flotilla.node.store.WriteBatch;
+import io.flotilla.proto.internal.v1.Attach;
+import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.Compact;
+import io.flotilla.proto.state.v1.OffsetCommand;
+import io.flotilla.proto.state.v1.OffsetState;
+import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.RaftGroupOutcome;
+import io.flotilla.proto.state.v1.ResetOffset;
+import io.flotilla.proto.state.v1.ResolveFailing;
+import io.flotilla.proto.state.v1.WorkCommand;
+import io.flotilla.proto.types.v1.Compression;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Event;
+import io.flotilla.proto.types.v1.EventBatch;
+import io.flotilla.proto.types.v1.StoredBatch;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A partition in a Raft group of its own, with two replicas and a ledger. One thread. */
+final class SimPartition {
+  private static final class Replica {
+    final SimStore store = new SimStore();
+    PartitionRaftGroupMachine machine = open();
+
+    PartitionRaftGroupMachine open() {
+      return new PartitionRaftGroupMachine(1, store, (id, start, end) -> {}, Groups.in(store));
+    }
+
+    ByteString apply(long index, ByteString entry) {
+      try (WriteBatch batch = store.newBatch()) {
+        ByteString outcome = machine.apply(new Applied(1, index), entry, batch);
+        store.commit(batch);
+        machine.makeVisible();
+        return outcome;
+      }
+    }
+  }
+
+  final PartitionId id;
+  final Ledger ledger;
+  SimLeader leader;
+
+  /** Of all its dispatchers. */
+  long steps;
+
+  long proposals;
+
+  private final World world;
+  private final Replica first = new Replica();
+  private final Replica second = new Replica();
+  private long index;
+
+  SimPartition(World world, int number) {
+    this.world = world;
+    this.id = new PartitionId(7, number);
+    this.ledger = new Ledger(world);
+    this.leader = new SimLeader(world, this);
+  }
+
+  SimStore store() {
+    return first.store;
+  }
+
+  PartitionState state() {
+    return new LogReader(store(), id).state();
+  }
+
+  @Nullable OffsetState row() {
+    return OffsetRows.read(store(), id, World.GROUP);
+  }
+
+  private AppendOutcome apply(PartitionCommand.Builder command) {
+    ByteString entry =
+        Machine.command(world.nowMs, command.setPartitionId(id.toLong()).build()).toByteString();
+    ByteString outcome = first.apply(++index, entry);
+    second.apply(
+        world.mutant == Mutant.REPLICA_NUMBERS_ITS_OWN_VERSIONS ? index + 1 : index, entry);
+    try {
+      return RaftGroupOutcome.parseFrom(outcome).getOutcomes(0);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private AppendOutcome apply(OffsetCommand.Builder command) {
+    var named = command.setGroup(World.GROUP).setBornGeneration(1);
+    AppendOutcome outcome = apply(PartitionCommand.newBuilder().setCommittedOffset(named));
+    world.trace(id, named, outcome.getError());
+    return outcome;
+  }
+
+  private static boolean isAccepted(AppendOutcome outcome) {
+    return outcome.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED;
+  }
+
+  private void audit() {
+    ledger.audit(requireNonNull(row()), new WorkRows(store(), id, World.GROUP));
+  }
+
+  /** Appends one batch. Each event's value is its offset. An empty key stands for none. */
+  void append(int count, Supplier<String> keys) {
+    boolean undecodable = world.strikes(Fault.UNDECODABLE, 30);
+    List<Event> events = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      String key = keys.get();
+      var event = Event.newBuilder().setValue(ByteString.copyFromUtf8("" + ledger.events.size()));
+      events.add((key.isEmpty() ? event : event.setKey(ByteString.copyFromUtf8(key))).build());
+      Kind bad = world.strikes(Fault.POISON, 100) ? Kind.CRASHES : Kind.FINE;
+      bad = world.strikes(Fault.BAD_EVENT, 25) ? Kind.FAILS : bad;
+      ledger.appended(key, undecodable ? Kind.UNDECODABLE : bad);
+    }
+    EventBatch batch = BatchCodec.encode(events, Compression.COMPRESSION_NONE);
+    if (undecodable) {
+      batch = Machine.withChecksum(batch.toBuilder().setCompression(Compression.COMPRESSION_ZSTD));
+    }
+    apply(Machine.of(id, Machine.anonymous(batch)).toBuilder());
+    world.trace(id, "ends at " + ledger.events.size());
+    leader.appended();
+  }
+
+  void trim() {
+    long start = state().getLogStartOffset();
+    long before = start + world.random.nextInt(1 + (int) (ledger.events.size() - start));
+    apply(Machine.trimOf(id, before).toBuilder());
+    ledger.events.subList(0, (int) before).forEach(one -> one.inLog = false);
+    world.trace(id, "is trimmed to " + before);
+  }
+
+  void compact() {
+    int end = ledger.events.size();
+    var step = Compact.newBuilder().setUpToOffset(world.random.nextInt(end + 1));
+    apply(PartitionCommand.newBuilder().setCompact(step));
+    BitSet kept = new BitSet();
+    LogReader reader = new LogReader(store(), id);
+    for (StoredBatch batch : reader.read(state().getLogStartOffset(), end, Integer.MAX_VALUE)) {
+      for (int i = 0; i < batch.getBatch().getEventCount(); i++) {
+        kept.set((int) BatchOffsets.of(batch, i));
+      }
+    }
+    ledger.events.forEach(one -> one.inLog &= kept.get(one.offset));
+    world.trace(id, "is compacted to", kept);
+  }
+
+  /** Returns whether the partition has the group in the worker's generation. */
+  boolean claim(Attach attach) {
+    OffsetState before = row();
+    if (before != null && before.getGeneration() == attach.getGeneration()) {
+      return true;
+    }
+    OffsetCommand.Builder claim = OffsetCommand.newBuilder().setGeneration(attach.getGeneration());
+    claim
+        .getClaimBuilder()
+        .getWorkBuilder()
+        .setUnordered(world.unordered || world.mutant == Mutant.CLAIM_FORGETS_THE_ORDER);
+    AppendOutcome outcome = apply(claim);
+    if (before == null) {
+      ledger.reset(outcome.getCommittedOffset().getOffset());
+    }
+    return isAccepted(outcome);
+  }
+
+  /** Applies a dispatcher's command. Returns the new row; null if the command is rejected. */
+  @Nullable OffsetState apply(WorkCommand command, long builtMs) {
+    AppendOutcome outcome = apply(OffsetCommand.newBuilder().setWork(command));
+    Invariant.COMMANDS_FIT.require(
+        outcome.getError() != ErrorReason.ERROR_REASON_INVALID_ARGUMENT, "rejected", command);
+    if (!isAccepted(outcome)) {
+      return null;
+    }
+    if (world.mutant == Mutant.ATTEMPTS_ARE_NOT_WRITTEN && command.getFailedCount() > 0) {
+      deleteTheLastRow();
+    }
+    ledger.applied(command, outcome.getCommittedOffset().getGeneration(), builtMs);
+    audit();
+    return outcome.getCommittedOffset();
+  }
+
+  private void deleteTheLastRow() {
+    try (WriteBatch batch = store().newBatch();
+        View.Cursor rows = store().scanBackward(Table.QUEUES, new byte[0], new byte[] {-1})) {
+      if (rows.next()) {
+        batch.delete(Table.QUEUES, rows.key());
+      }
+      store().commit(batch);
+    }
+  }
+
+  void resolve(ResolveFailing.Builder command) {
+    if (row() != null) {
+      apply(OffsetCommand.newBuilder().setResolve(command));
+      ledger.resolved(command.build());
+      audit();
+    }
+  }
+
+  void reset() {
+    if (row() != null) {
+      long start = state().getLogStartOffset();
+      long offset = start + world.random.nextInt(1 + (int) (ledger.events.size() - start));
+      var reset = ResetOffset.newBuilder().setOffset(offset);
+      apply(OffsetCommand.newBuilder().setGeneration(++world.generation).setReset(reset));
+      ledger.reset(offset);
+      audit();
+    }
+  }
+
+  /** The old leader goes on for a while, with the rows that it had. */
+  void elect() {
+    leader.depose();
+    leader = new SimLeader(world, this);
+  }
+
+  void restart() {
+    leader.stop();
+    first.machine = first.open();
+    leader = new SimLeader(world, this);
+  }
+
+  void compareReplicas() {
+    Invariant.REPLICAS_AGREE.require(
+        StoreRows.of(first.store).equals(StoreRows.of(second.store)), "the rows differ", id);
+  }
+}

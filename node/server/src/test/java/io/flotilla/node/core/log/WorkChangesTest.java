@@ -26,6 +26,7 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -147,8 +148,27 @@ class WorkChangesTest {
   }
 
   @Test
+  void aLargeTrimIsSettledInSeveralCommandsAndALeaseKeepsItsEvent() {
+    begin(source, LongStream.range(0, 40).map(block -> block * WorkRows.BLOCK_OFFSETS).toArray());
+    apply(source, work(source).addLeases(lease(256)).addFailed(parked(512, "no")));
+    source.trim(P0, END - 4);
+
+    int commands = 0;
+    for (; commands < 10 && WorkChanges.hasExpired(row(source), END - 4); commands++) {
+      apply(source, work(source));
+    }
+    assertThat(commands).isEqualTo(3);
+    assertThat(row(source).getOffset()).isEqualTo(256);
+
+    apply(source, work(source).addReleased(256));
+    assertThat(row(source).getOffset()).isEqualTo(END - 4);
+    assertThat(row(source).getWork().getExpiredEvents()).as("6 were not scanned").isEqualTo(46);
+    assertThat(StoreRows.of(source.store, Table.QUEUES)).isEmpty();
+  }
+
+  @Test
   void aBackupCopiesOpenAndFailingEventsInPagesAndNoLease() {
-    long[] open = Stream.iterate(7L, one -> one + 99).limit(1_000).mapToLong(one -> one).toArray();
+    long[] open = LongStream.range(0, 1_000).map(i -> 7 + 99 * i).toArray();
     begin(source, open);
     WorkCommand.Builder failures = work(source);
     for (int i = 0; i < 300; i++) {

@@ -115,7 +115,7 @@ groups:
         labels: {severity: warn}
         annotations:
           summary: Retention removes open events of work group {{ $labels.group }} of {{ $labels.job }}.
-          description: "An open event has used 80 % of its retention time, or some were removed in the last hour."
+          description: "{{ $value | humanize }} is the part of its retention time that an open event has used, or the total of removed events, which has grown in the last hour."
           runbook_url: docs/operating/alerts.md#flotillaeventsexpiring
 
       - alert: FlotillaScheduledOverdue

@@ -296,6 +296,7 @@ class UpgradeTest {
         run(cluster, 1, "FEATURE_LEVEL", "topic", "alter", "orders", "--set", "compress=false");
         run(cluster, 1, "FEATURE_LEVEL", "topic", "alter", "orders", "--reset", "compress");
         run(cluster, 1, "FEATURE_LEVEL", "publish", "orders", "--value", "later", "--in", "1h");
+        run(cluster, 1, "FEATURE_LEVEL", "work", "orders", "--group", "early", "--", "true");
         assertBackupIsRefused(cluster, 1);
         run(cluster, 3, "Nothing changed.", "cluster", "upgrade", "--dry-run");
         run(cluster, 0, "can be used now", "cluster", "upgrade");

@@ -338,7 +338,7 @@ class AccessMatrixTest {
       }
     }
     assertThat(targets.ends()).as("after batches that came too late").isEqualTo(before);
-    soon().until(() -> admin.admin().describeGroup("g").members().isEmpty());
+    soon().until(() -> admin.admin().listGroups("").stream().allMatch(g -> g.memberCount() == 0));
   }
 
   /** A user with an open stream on each node, and the change that must end these streams. */

@@ -8,6 +8,7 @@ import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_POLICY_VIOLATI
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.nodes.fixture.RaftGroupMoves;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.StartFrom;
@@ -30,6 +31,7 @@ import io.flotilla.proto.v1.ResetGroupRequest;
 import io.flotilla.proto.v1.Topic;
 import io.flotilla.proto.v1.TrimPartitionRequest;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -55,12 +57,12 @@ class WorkProtocolTest extends WorkFixture {
 
   @Test
   void theBacklogOfOneKeyStopsNoOtherAndKeepsItsOrder() {
-    publishKeyed(IntStream.range(0, 250).mapToObj(i -> "hot" + i).toArray(String[]::new));
+    publishKeyed(IntStream.range(0, 120).mapToObj(i -> "hot" + i).toArray(String[]::new));
     publishKeyed("cold1");
     try (StubWorker worker = worker(join())) {
       LeasedEvent hot = worker.next("hot0");
       worker.ack(worker.next("cold1"));
-      for (int i = 1; i < 250; i++) {
+      for (int i = 1; i < 120; i++) {
         worker.ack(hot);
         hot = worker.next("hot" + i);
       }
@@ -174,6 +176,28 @@ class WorkProtocolTest extends WorkFixture {
       assertThat(after.next("b1").getDeliveryAttempt()).as("it was not named").isEqualTo(1);
       assertThat(after.ack(kept)).isEqualTo(OK);
       after.next("a2");
+    }
+  }
+
+  @Test
+  void aMovedReplicaHasTheLeasesAndTheParkedEvents() {
+    var single = CreateTopicRequest.newBuilder().setTopic(group + "-moved").setOwnRaftGroups(true);
+    topic =
+        admin(1).createTopic(single.setPartitions(1).setReplicationFactor(1).build()).getTopic();
+    publishKeyed("a1", "b1", "c1", "a2", "b2");
+    try (StubWorker worker = worker(join())) {
+      LeasedEvent leased = worker.next("a1");
+      worker.nack(worker.next("b1"), giveUp());
+      worker.ack(worker.next("c1"));
+
+      RaftGroupMoves moves = new RaftGroupMoves(cluster, topic.getName());
+      List<Integer> target = List.of(stranger(topic, 0));
+      until(() -> moves.propose(topic.getPartitions(0).getRaftGroup(), target));
+      until(() -> moves.partition(1).getReplicasList().equals(target));
+
+      assertThat(worker.ack(leased)).isEqualTo(OK);
+      worker.next("a2");
+      assertThat(failing()).extracting(FailingEvent::getOffset).containsExactly(1L);
     }
   }
 

@@ -45,7 +45,7 @@ record MatrixTargets(FlotillaClient client) {
     Admin admin = client.admin();
     TopicSettings own = TopicSettings.NONE.withRetentionTime(Duration.ofDays(1));
     admin.createTopic(NewTopic.of("t", 3).withReplicationFactor(2).withSettings(own));
-    admin.createTopics(List.of(NewTopic.of("d", 1), NewTopic.of("e", 1)));
+    admin.createTopics(List.of(NewTopic.of("d", 1), NewTopic.of("e", 1), NewTopic.of("l", 1)));
     try (Producer producer = client.producer()) {
       for (int i = 0; i < 2; i++) {
         producer.publish("t", 0, Event.of("x")).join();

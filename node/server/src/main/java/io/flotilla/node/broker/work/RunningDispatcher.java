@@ -37,6 +37,7 @@ final class RunningDispatcher {
   private static final Logger LOG = LoggerFactory.getLogger(RunningDispatcher.class);
   private static final long RETRY_MS = 50;
   private static final long MEMBERS_MS = 200;
+  private static final long PERMIT_MS = 10_000;
   private static final Duration ASKING_MAX = Duration.ofSeconds(5);
 
   private final Dispatchers all;
@@ -49,6 +50,7 @@ final class RunningDispatcher {
   private final Runnable onEnd;
   private Alarm alarm = () -> {};
   private long alarmMs = Long.MAX_VALUE;
+  private long permittedMs = LeaderLinks.nowMs() - PERMIT_MS;
   private @Nullable Waiter waiter;
   private boolean stepDue;
   private boolean proposing;
@@ -127,6 +129,10 @@ final class RunningDispatcher {
       wakeAt(nowMs + RETRY_MS, nowMs);
       return;
     }
+    if (nowMs - permittedMs >= PERMIT_MS) { // Its user reads a topic, and gets that CPU time.
+      permittedMs = nowMs;
+      account.permitted();
+    }
     WorkCommand command = dispatcher.step(nowMs, unixMs.getAsLong());
     askForMembers();
     if (command != null) {
@@ -180,7 +186,6 @@ final class RunningDispatcher {
                 alarmMs = Long.MAX_VALUE;
                 stepSoon();
               });
-      account.permitted();
     }
   }
 

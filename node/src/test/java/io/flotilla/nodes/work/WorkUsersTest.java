@@ -1,0 +1,172 @@
+package io.flotilla.nodes.work;
+
+import static io.flotilla.nodes.work.StubWorker.until;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.client.Access;
+import io.flotilla.client.AccessRule;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.Quota;
+import io.flotilla.nodes.fixture.SecuredNodes;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Event;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Resource;
+import io.flotilla.proto.v1.FailingEvent;
+import io.flotilla.proto.v1.JoinWork;
+import io.flotilla.proto.v1.LeasedEvent;
+import io.flotilla.proto.v1.ListFailingRequest;
+import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.proto.v1.SkipEventsRequest;
+import io.flotilla.proto.v1.WorkServiceGrpc;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Rules and quotas apply to workers, and to the dead letters that a node publishes for them. */
+class WorkUsersTest {
+  /** A rate in bytes per second at which one event takes minutes. */
+  private static final long TRICKLE = 1_000;
+
+  @TempDir static Path folder;
+  private static SecuredNodes nodes;
+  private static FlotillaClient admin;
+  private static Access access;
+
+  @BeforeAll
+  static void start() throws Exception {
+    nodes = SecuredNodes.of(1, folder, id -> Map.of("grpc.stream-silence-max", "100ms"));
+    admin = nodes.admin();
+    access = admin.access();
+  }
+
+  @AfterAll
+  static void stop() {
+    admin.close();
+    nodes.close();
+  }
+
+  /** Creates a topic with large events of one key. */
+  private static void fill(String topic, int events) {
+    admin.admin().createTopic(NewTopic.of(topic, 1));
+    var producer =
+        SecuredNodes.with(
+            nodes.adminToken(), ProducerServiceGrpc.newBlockingStub(nodes.channel(1)));
+    Event event =
+        Event.newBuilder()
+            .setKey(ByteString.copyFromUtf8("key"))
+            .setValue(ByteString.copyFrom(new byte[200_000]))
+            .build();
+    for (int i = 0; i < events; i++) {
+      var unused =
+          producer.publish(PublishRequest.newBuilder().setTopic(topic).addEvents(event).build());
+    }
+  }
+
+  private static AccessRule topic(Operation operation, String name, boolean deny) {
+    return new AccessRule(operation, Resource.RESOURCE_TOPIC, name, deny);
+  }
+
+  /** Creates a user who may work in the group of its name, on the topics that begin with it. */
+  private static String user(String name, AccessRule... more) {
+    List<AccessRule> rules = new ArrayList<>(List.of(more));
+    rules.add(topic(Operation.OPERATION_READ, name + "*", false));
+    rules.add(new AccessRule(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, name, false));
+    return access.createUser(name, List.of(), rules);
+  }
+
+  private static WorkServiceGrpc.WorkServiceBlockingStub work(String token) {
+    return SecuredNodes.with(token, WorkServiceGrpc.newBlockingStub(nodes.channel(1)));
+  }
+
+  private static StubWorker worker(String token, JoinWork.Builder join) {
+    return new StubWorker(work(token).getChannel(), join);
+  }
+
+  private static JoinWork.Builder join(String name) {
+    return JoinWork.newBuilder().setGroup(name).addTopics(name + "*");
+  }
+
+  private static List<FailingEvent> failing(String token, String group) {
+    return work(token)
+        .listFailing(ListFailingRequest.newBuilder().setGroup(group).build())
+        .getEventsList();
+  }
+
+  @Test
+  void aQuotaDelaysLeasesButNoAck() {
+    fill("mails", 2);
+    String token = user("mails");
+    access.changeQuota("mails", Quota.NONE.withReadRate(TRICKLE));
+    try (StubWorker worker = worker(token, join("mails"))) {
+      assertThat(worker.ack(worker.next())).isEqualTo(WorkFixture.OK);
+      var unused = worker.responses.await(worker.responses.seen().size() + 2); // keepalives
+      assertThat(worker.events()).hasSize(1);
+
+      access.changeQuota("mails", Quota.NONE.withReadRate(0));
+      assertThat(worker.next().getDeliveryAttempt()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void deadLettersCountAgainstTheQuotaForPublishing() {
+    fill("bills", 3);
+    fill("dead-bills", 0);
+    String token = user("bills", topic(Operation.OPERATION_WRITE, "dead-bills", false));
+    access.changeQuota("bills", Quota.NONE.withPublishRate(TRICKLE));
+    try (StubWorker worker = worker(token, join("bills").setDeadLetterTopic("dead-bills"))) {
+      worker.nack(worker.next(), WorkFixture.giveUp());
+      worker.nack(worker.next(), WorkFixture.giveUp());
+      until(() -> failing(token, "bills").get(0).getDeadLetterError().contains("quota"));
+
+      access.changeQuota("bills", Quota.NONE.withPublishRate(0));
+      assertThat(worker.next().getReceived().getOffset()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void aWorkerThatLosesItsDeadLetterTopicMustJoinAgain() {
+    fill("taxes", 0);
+    fill("dead-taxes", 0);
+    AccessRule write = topic(Operation.OPERATION_WRITE, "dead-taxes", false);
+    String token = user("taxes", write);
+    JoinWork.Builder join = join("taxes").setDeadLetterTopic("dead-taxes");
+    StubWorker worker = worker(token, join);
+    worker.joined();
+
+    access.changeRules("taxes", List.of(), List.of(write));
+
+    assertThat(worker.responses.reason()).isEqualTo(ErrorReason.ERROR_REASON_STREAM_ENDED);
+    assertThat(worker(token, join).responses.reason())
+        .isEqualTo(ErrorReason.ERROR_REASON_PERMISSION_DENIED);
+  }
+
+  @Test
+  void aDeniedTopicOfAPatternIsNeitherDeliveredNorListedNorSkipped() {
+    fill("jobs-secret", 1);
+    try (StubWorker trusted = worker(nodes.adminToken(), join("jobs"))) {
+      LeasedEvent secret = trusted.next();
+      fill("jobs-open", 1);
+      String token = user("jobs", topic(Operation.OPERATION_READ, "jobs-secret", true));
+      try (StubWorker worker = worker(token, join("jobs"))) {
+        assertThat(worker.next().getTopic()).isEqualTo("jobs-open");
+        assertThat(worker.ack(secret)).isEqualTo(ErrorReason.ERROR_REASON_LEASE_EXPIRED);
+        trusted.nack(secret, WorkFixture.giveUp());
+
+        var all = SkipEventsRequest.newBuilder().setGroup("jobs");
+        all.getSelectionBuilder().setAllParked(true);
+        assertThat(work(token).skipEvents(all.build()).getChangedEvents()).isZero();
+        assertThat(failing(token, "jobs")).isEmpty();
+        assertThat(failing(nodes.adminToken(), "jobs")).hasSize(1);
+      }
+    }
+  }
+}

@@ -27,6 +27,7 @@ import io.flotilla.node.broker.group.OrderedWork;
 import io.flotilla.node.broker.group.UnclaimedLag;
 import io.flotilla.node.broker.member.MemberApi;
 import io.flotilla.node.broker.publish.PublishApi;
+import io.flotilla.node.broker.publish.PublishForCaller;
 import io.flotilla.node.broker.publish.RecordPublishApi;
 import io.flotilla.node.broker.quota.Quotas;
 import io.flotilla.node.broker.read.ReadApi;
@@ -190,7 +191,9 @@ public final class Broker {
     groups = new GroupApi(router, pages, groupCalls, offsets);
     kafkaGroups = new KafkaGroupApi(router, groupCalls, offsets, grouping.coordinators());
     members = new MemberApi(router, groupCalls, offsets, settings, traces);
-    WorkContext forWork = new WorkContext(router, groupCalls, publish, quotas, settings, traces);
+    WorkContext forWork =
+        new WorkContext(
+            router, groupCalls, new PublishForCaller(publish), quotas, settings, traces);
     work = new WorkApi(forWork, pages, offsets);
     dispatchers = new Dispatchers(forWork, offsets.local(), grouping.time(), budget);
     cleaner = new OffsetCleaner(grouping, groupCalls, dispatchers::cleanUp, ownWork);

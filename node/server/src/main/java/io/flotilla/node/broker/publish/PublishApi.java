@@ -2,15 +2,12 @@ package io.flotilla.node.broker.publish;
 
 import io.flotilla.node.broker.access.Admission;
 import io.flotilla.node.broker.request.BrokerSettings;
-import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.stream.RequestStream;
 import io.flotilla.node.broker.stream.ResponseStream;
 import io.flotilla.node.broker.topic.TopicsOnDemand;
 import io.flotilla.node.metrics.RequestMeters;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.Traces;
-import io.flotilla.proto.types.v1.Operation;
-import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.v1.OpenProducerRequest;
 import io.flotilla.proto.v1.OpenProducerResponse;
 import io.flotilla.proto.v1.PublishRequest;
@@ -49,15 +46,6 @@ public final class PublishApi {
   public CompletableFuture<PublishResponse> publish(Admission call, PublishRequest request) {
     return call.serve(
         request, context -> new PublishCall(node, unaryProxies, context).run(request));
-  }
-
-  /** Publishes for the caller of another call, such as a worker, if it may write the topic. */
-  public CompletableFuture<PublishResponse> publishFor(
-      RequestContext context, PublishRequest request) {
-    context
-        .caller()
-        .require(Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC, request.getTopic());
-    return new PublishCall(node, unaryProxies, context).run(request);
   }
 
   public CompletableFuture<OpenProducerResponse> openProducer(

@@ -94,7 +94,7 @@ final class DeadLetters {
             .thenCompose(
                 target ->
                     node.publish()
-                        .publishFor(context.asking(PUBLISH_MAX), request(target, source, event)))
+                        .publish(context.asking(PUBLISH_MAX), request(target, source, event)))
             .orTimeout(2 * PUBLISH_MAX.toMillis(), TimeUnit.MILLISECONDS)
             .whenComplete(
                 (published, fault) ->

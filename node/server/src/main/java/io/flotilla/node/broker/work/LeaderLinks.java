@@ -150,7 +150,7 @@ final class LeaderLinks {
     }
     check = CallThreads.after(CHECK_MS, serial, this::check);
     List<Object> now = List.of(node.router().image().revision(), context.caller().rights());
-    if (!now.equals(assignedWith)) {
+    if (!now.equals(assignedWith) && context.caller().holds()) { // Otherwise the stream ends.
       assignedWith = now;
       choose(assignment);
     }
@@ -206,10 +206,14 @@ final class LeaderLinks {
     boolean wanted =
         join.getTopicsList().stream().anyMatch(one -> new TopicPattern(one).matches(topic))
             && context.caller().may(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic);
-    if (wanted) {
-      context.caller().require(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic);
+    try {
+      if (wanted) {
+        context.caller().require(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic);
+      }
+      return wanted;
+    } catch (FlotillaException denied) {
+      return false; // The audit log has the reason.
     }
-    return wanted;
   }
 
   private int leaderOf(Target target) {

@@ -1,7 +1,7 @@
 package io.flotilla.node.broker.work;
 
 import io.flotilla.node.broker.group.GroupCalls;
-import io.flotilla.node.broker.publish.PublishApi;
+import io.flotilla.node.broker.publish.PublishForCaller;
 import io.flotilla.node.broker.quota.Quotas;
 import io.flotilla.node.broker.request.BrokerSettings;
 import io.flotilla.node.router.Router;
@@ -11,7 +11,7 @@ import io.flotilla.node.trace.Traces;
 public record WorkContext(
     Router router,
     GroupCalls groups,
-    PublishApi publish,
+    PublishForCaller publish,
     Quotas quotas,
     BrokerSettings settings,
     Traces traces) {}

@@ -3,7 +3,6 @@ package io.flotilla.nodes.publish;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.github.luben.zstd.Zstd;
 import com.google.protobuf.ByteString;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.client.Event;
@@ -26,6 +25,8 @@ import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.PublishBatch;
 import io.flotilla.proto.v1.PublishStreamRequest;
 import io.flotilla.proto.v1.PublishStreamResponse;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -35,20 +36,28 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.zip.CRC32C;
+import net.jpountz.lz4.LZ4Factory;
+import net.jpountz.lz4.LZ4FrameOutputStream;
+import net.jpountz.xxhash.XXHashFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A user publishes a batch that only a higher level compresses. Compaction compresses it again, and
- * it becomes seven times as large. The events behind it must stay readable and restorable.
+ * A user publishes a batch that only large LZ4 blocks compress. Compaction compresses it again in
+ * small blocks, and it grows to more than 16 MiB. The events behind it must stay readable and
+ * restorable.
  */
 @Tag("campaign")
 class GrownBatchTest {
 
   private static final Duration SOON = Duration.ofMinutes(1);
   private static final int KEYS = 21;
-  private static final int WORD_BYTES = 40;
+  private static final int VALUE_BYTES = 798_899;
+
+  /** LZ4 can look back so far, but a block of 64 KiB holds almost no repetition. */
+  private static final int PERIOD_BYTES = 65_400;
+
   private static final int LARGEST = BatchLimits.defaults().uncompressedBytesMax();
 
   @Test
@@ -72,7 +81,7 @@ class GrownBatchTest {
             SecuredNodes.with(
                     nodes.adminToken(), ConsumerServiceGrpc.newBlockingStub(nodes.channel(node)))
                 .withMaxInboundMessageSize(2 * LARGEST);
-        await().atMost(SOON).until(() -> reader.fetch(stored).getSerializedSize() > LARGEST / 4);
+        await().atMost(SOON).until(() -> reader.fetch(stored).getSerializedSize() > LARGEST);
       }
       nodes.flotilla("backup", "start", folder.resolve("bucket").toString());
       nodes.flotilla("backup", "now");
@@ -91,7 +100,7 @@ class GrownBatchTest {
     }
   }
 
-  private static void publish(SecuredNodes nodes, String token) {
+  private static void publish(SecuredNodes nodes, String token) throws IOException {
     Responses<PublishStreamRequest, PublishStreamResponse> responses = new Responses<>();
     var stream =
         SecuredNodes.with(token, ProducerServiceGrpc.newStub(nodes.channel(1)))
@@ -103,36 +112,50 @@ class GrownBatchTest {
     stream.onCompleted();
   }
 
-  /** Events of 8 MB, made of a few random words. Only the small first one is superseded. */
-  private static EventBatch batch() {
-    Random random = new Random(1);
-    byte[] words = new byte[8_000 * WORD_BYTES];
-    random.nextBytes(words);
+  /** Almost 16 MiB of events with periodic noise. Only the small first one is superseded. */
+  private static EventBatch batch() throws IOException {
+    byte[] noise = new byte[PERIOD_BYTES];
+    new Random(1).nextBytes(noise);
     EventList.Builder events = EventList.newBuilder();
     for (int i = -1; i < KEYS; i++) {
-      ByteBuffer value = ByteBuffer.allocate(i < 0 ? 0 : 10_000 * WORD_BYTES);
-      while (value.hasRemaining()) {
-        value.put(words, random.nextInt(8_000) * WORD_BYTES, WORD_BYTES);
+      byte[] value = new byte[i < 0 ? 0 : VALUE_BYTES];
+      for (int at = 0; at < value.length; at++) {
+        value[at] = noise[(i * VALUE_BYTES + at) % PERIOD_BYTES];
       }
       events
           .addEventsBuilder()
           .setKey(ByteString.copyFromUtf8("k" + Math.max(i, 0)))
-          .setValue(ByteString.copyFrom(value.flip()))
+          .setValue(ByteString.copyFrom(value))
           .setTimestampUnixMs(1);
     }
     byte[] plain = events.build().toByteArray();
-    byte[] payload = Zstd.compress(plain, 9);
-    ByteBuffer header = ByteBuffer.allocate(20).putInt(Compression.COMPRESSION_ZSTD_VALUE);
+    byte[] payload = inLargeBlocks(plain);
+    ByteBuffer header = ByteBuffer.allocate(20).putInt(Compression.COMPRESSION_LZ4_VALUE);
     CRC32C crc = new CRC32C();
     crc.update(header.putInt(KEYS + 1).putInt(plain.length).putLong(1).flip());
     crc.update(payload);
     return EventBatch.newBuilder()
-        .setCompression(Compression.COMPRESSION_ZSTD)
+        .setCompression(Compression.COMPRESSION_LZ4)
         .setEventCount(KEYS + 1)
         .setUncompressedBytes(plain.length)
         .setMaxTimestampUnixMs(1)
         .setPayload(ByteString.copyFrom(payload))
         .setCrc32C((int) crc.getValue())
         .build();
+  }
+
+  private static byte[] inLargeBlocks(byte[] plain) throws IOException {
+    ByteString.Output frame = ByteString.newOutput();
+    try (OutputStream out =
+        new LZ4FrameOutputStream(
+            frame,
+            LZ4FrameOutputStream.BLOCKSIZE.SIZE_4MB,
+            -1,
+            LZ4Factory.fastestInstance().highCompressor(),
+            XXHashFactory.safeInstance().hash32(),
+            LZ4FrameOutputStream.FLG.Bits.BLOCK_INDEPENDENCE)) {
+      out.write(plain);
+    }
+    return frame.toByteString().toByteArray();
   }
 }

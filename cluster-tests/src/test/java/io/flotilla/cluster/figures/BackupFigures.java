@@ -43,7 +43,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Measures what the backup costs, and how fast it saves and restores. */
 final class BackupFigures {
-  private static final int ROUNDS = Integer.getInteger("figures.rounds", 4);
+  private static final int ROUNDS = Integer.getInteger("figures.rounds", 12);
+  private static final int WARM_UP_ROUNDS = 3;
   private static final int TOPICS = Integer.getInteger("figures.topics", 2_000);
   private static final int PARTITIONS = 6;
 
@@ -104,17 +105,24 @@ final class BackupFigures {
     }
   }
 
-  /** The modes take turns, in changing order, so that the machine's drift affects all alike. */
+  /**
+   * The modes take turns, so that the machine's drift affects all alike. Six rounds have all six
+   * orders. The first rounds do not count, because the JIT compiler is still at work.
+   */
   private void publish() {
-    mbPerSecond(Mode.FOLDER); // For the JIT compiler.
-    mbPerSecond(Mode.FOLDER);
     List<Map<Mode, Double>> rounds = new ArrayList<>();
     List<Mode> order = new ArrayList<>(List.of(Mode.values()));
-    while (rounds.size() < ROUNDS) {
+    for (int i = -WARM_UP_ROUNDS; i < ROUNDS; i++) {
+      System.out.println(i < 0 ? "warm-up" : "round " + (i + 1));
       Map<Mode, Double> round = new EnumMap<>(Mode.class);
       order.forEach(mode -> round.put(mode, mbPerSecond(mode)));
-      rounds.add(round);
+      if (i >= 0) {
+        rounds.add(round);
+      }
       Collections.rotate(order, 1);
+      if ((i + 1) % order.size() == 0) {
+        Collections.reverse(order);
+      }
     }
     for (Mode mode : Mode.values()) {
       ToDoubleFunction<Map<Mode, Double>> rate = round -> round.getOrDefault(mode, 0.0);
@@ -138,10 +146,10 @@ final class BackupFigures {
   private double mbPerSecond(Mode mode) {
     Duration interval = WINDOW.dividedBy(4);
     bench.cluster().createTopic("busy", PARTITIONS);
-    if (mode == Mode.FOLDER) {
+    if (mode != Mode.NO_BACKUP) {
       bench.start(Duration.ofDays(7), interval);
-    } else if (mode == Mode.BUCKET_DOWN) {
-      bench.start();
+    }
+    if (mode == Mode.BUCKET_DOWN) {
       bench.bucket().set(Fault.DOWN);
     }
     double rate;

@@ -61,8 +61,8 @@ public final class BundledServer implements Server {
   }
 
   @Override
-  public void export(
+  public List<String> export(
       Path dir, String topic, IntPredicate chosen, ObjIntConsumer<StoredBatch> batches) {
-    FolderTools.export(dir, topic, chosen, batches);
+    return FolderTools.export(dir, topic, chosen, batches);
   }
 }

@@ -89,8 +89,10 @@ public final class FolderTools {
   /**
    * Passes on each batch of a topic's chosen partitions, with its partition: first those in the
    * store, then those that are only in the Raft logs. A damaged log is reported at the end.
+   *
+   * @return the evicted offsets, which are left out, in words
    */
-  public static void export(
+  public static List<String> export(
       Path dir, String name, IntPredicate chosen, ObjIntConsumer<StoredBatch> batches) {
     if (!Files.exists(dir.resolve(DataFolder.STORE).resolve("CURRENT"))) {
       throw new IllegalStateException(dir + " has no data of a node");
@@ -129,15 +131,10 @@ public final class FolderTools {
       if (!damage.isEmpty()) {
         throw new IOException("the last events may be missing: " + String.join("; ", damage));
       }
-      if (!evicted.isEmpty()) {
-        throw new IllegalStateException(
-            "evicted events are only in the backup, and were left out: "
-                + String.join(", ", evicted)
-                + ". flotilla topic restore reads them");
-      }
       if (found.isEmpty()) {
         throw new IllegalStateException(dir + " has no events of this topic or partition");
       }
+      return evicted;
     } catch (IOException | RocksFault | CorruptStoreException | FlotillaException e) {
       throw new IllegalStateException(e.getMessage() + "; if its node is running, try again", e);
     }

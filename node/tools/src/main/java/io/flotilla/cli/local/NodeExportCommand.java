@@ -6,6 +6,7 @@ import io.flotilla.batch.BatchOffsets;
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.PositionConverter;
+import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.subscribe.EventJson;
@@ -79,13 +80,17 @@ public final class NodeExportCommand extends Action<List<EventJson.Fields>> {
     IntPredicate chosen = each -> partition == null || partition == each;
     ObjIntConsumer<StoredBatch> batches = (batch, of) -> write(batch, of, writer);
     writer.begin();
-    Server.call(
-        "export topic \"" + topic + "\"",
-        server -> {
-          server.export(data, topic, chosen, batches);
-          return data;
-        });
+    List<String> evicted =
+        Server.call(
+            "export topic \"" + topic + "\"",
+            server -> server.export(data, topic, chosen, batches));
     writer.end();
+    if (!evicted.isEmpty()) {
+      throw CliException.local(
+          "cannot export all of topic \"" + topic + "\"",
+          "evicted events are only in the backup, and were left out: " + String.join(", ", evicted),
+          "get them with flotilla topic restore " + topic + " --as NAME");
+    }
     return ExitCode.DONE;
   }
 

@@ -47,8 +47,13 @@ public interface Server {
   /** Makes the node of a data folder start empty. Returns where its old data will be moved. */
   Path reset(Path dir) throws IOException;
 
-  /** Passes the batches of a topic's chosen partitions, each with its partition's number. */
-  void export(Path dir, String topic, IntPredicate chosen, ObjIntConsumer<StoredBatch> batches);
+  /**
+   * Passes the batches of a topic's chosen partitions, each with its partition's number.
+   *
+   * @return the evicted offsets, which are left out, in words
+   */
+  List<String> export(
+      Path dir, String topic, IntPredicate chosen, ObjIntConsumer<StoredBatch> batches);
 
   /** An operation on a data folder. */
   interface Operation<T> {

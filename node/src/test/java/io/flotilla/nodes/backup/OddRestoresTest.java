@@ -4,12 +4,15 @@ import static io.flotilla.nodes.backup.BackedCluster.eventually;
 import static io.flotilla.nodes.backup.BackedCluster.files;
 import static io.flotilla.nodes.backup.BackedCluster.rejected;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_BACKUP_DAMAGED;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION;
 import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_DONE;
 import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_FAILED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.cli.Main;
+import io.flotilla.cli.output.Terminal;
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.backup.format.PointName;
@@ -26,11 +29,19 @@ import io.flotilla.proto.v1.PromoteClusterRequest;
 import io.flotilla.proto.v1.Restore;
 import io.flotilla.proto.v1.RestoreTopicRequest;
 import io.flotilla.proto.v1.StartBackupRequest;
+import io.flotilla.proto.v1.TopicSettings;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -154,11 +165,93 @@ class OddRestoresTest {
   @Tag("campaign")
   void aPromotionThatGivesUpOnTheBucketSaysSo() {
     follow();
-    bucket.hang(OddRestoresTest::readsEvents);
+    bucket.hang(FaultyBucket.ALL);
+
+    assertThat(promote().getWarningsList()).anyMatch(one -> one.contains("may have newer points"));
+  }
+
+  @Test
+  void aPromotionIsRefusedWhileTheBucketHasPointsThatAreNotImported() {
+    follow();
+    bucket.fail(OddRestoresTest::readsEvents);
     source.publish("orders", "b");
     source.now();
 
-    assertThat(promote().getWarningsList()).anyMatch(one -> one.contains("may have newer points"));
+    assertThat(rejected(ERROR_REASON_BACKUP_INCOMPLETE, OddRestoresTest::promote))
+        .contains("--partial");
+
+    bucket.heal();
+    eventually(OddRestoresTest::promote, any -> true);
+    assertThat(target.values("orders")).containsExactly("0=a", "1=b");
+  }
+
+  @Test
+  void aTopicThatIsDeletedOnAStandbyDuringItsLastImportIsImportedAgain() {
+    source.create("idle");
+    source.publish("idle", "i");
+    source.backup().startBackup(StartBackupRequest.newBuilder().setIntervalMs(HOUR_MS).build());
+    source.now();
+    follow();
+    holdTheNextImport();
+    source.stop();
+
+    target.delete("idle");
+    bucket.heal();
+    promote();
+
+    assertThat(target.values("idle")).containsExactly("0=i");
+  }
+
+  /** The collector deletes them if a full disk holds the standby for longer than the window. */
+  @Test
+  void aStandbyMovesOnIfItsManifestsAreDeletedDuringAnImport() throws IOException {
+    source.backup().startBackup(StartBackupRequest.newBuilder().setIntervalMs(HOUR_MS).build());
+    source.now();
+    follow();
+    holdTheNextImport();
+    source.stop();
+
+    for (Path manifest : BackedCluster.files(url, "m-")) {
+      Files.delete(manifest);
+    }
+    bucket.heal();
+    source.publish("orders", "c");
+    source.start(url, Duration.ofDays(7));
+
+    eventually(() -> target.values("orders"), List.of("0=a", "1=b", "2=c")::equals);
+    source.now();
+    promote();
+  }
+
+  @Test
+  @Tag("campaign")
+  void anExportSaysWhereTheEvictedEventsAre() {
+    source.alter("orders", TopicSettings.newBuilder().setLocalBytes(0));
+    source.stop();
+    source.start(url, Duration.ofDays(7)); // A new run puts all events into segments.
+    eventually(() -> source.replicas("orders").get(0).getEvictedBytes(), bytes -> bytes > 0);
+    source.nodes.restart(1); // This flushes the store.
+    eventually(source::now, any -> true);
+    ByteArrayOutputStream said = new ByteArrayOutputStream();
+    String[] export = {"node", "export", "orders", "--data=" + dir.resolve("source/n1")};
+
+    int exitCode =
+        Main.run(export, new Terminal(InputStream.nullInputStream(), said, said, "", Map.of()));
+
+    assertThat(exitCode).isOne();
+    assertThat(said.toString(StandardCharsets.UTF_8))
+        .contains("below offset 1 in partition 0", "flotilla topic restore orders")
+        .doesNotContain("check --data");
+  }
+
+  /** The standby has read the manifest of event "b", and waits to read it again for the event. */
+  private void holdTheNextImport() {
+    Set<String> read = ConcurrentHashMap.newKeySet();
+    bucket.hang((kind, name) -> readsEvents(kind, name) && !read.add(name));
+    source.publish("orders", "b");
+    source.now();
+    follow(); // The repeated command wakes the standby.
+    eventually(bucket::waiting, reads -> reads > 0);
   }
 
   /** The metadata leader runs a restore. It would run out of heap, and so would each next one. */

@@ -5,10 +5,13 @@ import static io.flotilla.nodes.backup.BackedCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.node.bucket.FaultyBucket;
 import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.v1.AlterTopicRequest;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
+import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.flotilla.proto.v1.Partition;
 import io.flotilla.proto.v1.PromoteClusterRequest;
@@ -32,7 +35,7 @@ class StandbyFaultsTest {
   @TempDir Path dir;
 
   private String follow(BackedCluster source, BackedCluster standby) throws Exception {
-    Path url = Files.createDirectory(dir.resolve("bucket"));
+    Path url = Files.createDirectories(dir.resolve("bucket"));
     source.start(url, Duration.ofDays(7));
     source.now();
     return standby.restore(clusterAt(url).setFollow(true)).getId();
@@ -43,10 +46,17 @@ class StandbyFaultsTest {
     eventually(() -> standby.restore(id), now -> now.getReachedUnixMs() >= began);
   }
 
+  private static String refusedPromotion(BackedCluster standby) {
+    return BackedCluster.rejected(
+        ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE,
+        () -> standby.backup().promoteCluster(PromoteClusterRequest.getDefaultInstance()));
+  }
+
   @Test
   void topicsThatDoNotFitHoldUpNoEventsOfOthersAndCanBeDeletedAtTheSource() throws Exception {
     Map<String, String> small = Map.of("FLOTILLA_PARTITIONS_MAX_PER_NODE", "20");
-    try (BackedCluster source = new BackedCluster(1, dir.resolve("source"));
+    try (FaultyBucket bucket = FaultyBucket.at(Files.createDirectory(dir.resolve("bucket")));
+        BackedCluster source = new BackedCluster(1, dir.resolve("source"));
         BackedCluster standby = new BackedCluster(dir.resolve("standby"), small)) {
       source.create("orders");
       source.create("grown");
@@ -57,6 +67,7 @@ class StandbyFaultsTest {
       source
           .admin()
           .alterTopic(AlterTopicRequest.newBuilder().setTopic("grown").setPartitions(30).build());
+      source.alter("grown", TopicSettings.newBuilder().setRetentionMs(-1));
       long began = source.now().getBeganUnixMs();
       source.publish("grown", "g");
       source.publish("orders", "a");
@@ -67,12 +78,39 @@ class StandbyFaultsTest {
       eventually(() -> standby.values("grown"), List.of("0=g")::equals);
       eventually(() -> standby.restore(id), now -> now.getObstacle().contains("topic grown"));
       assertThat(standby.restore(id).getReachedUnixMs()).isLessThan(began);
+      assertThat(refusedPromotion(standby)).contains("topic grown");
+      bucket.fail(FaultyBucket.ALL);
+      assertThat(refusedPromotion(standby)).contains("topic grown");
+      bucket.heal();
+      assertThat(standby.topic("grown").getSettings().getRetentionMs()).isEqualTo(-1);
 
       source.delete("wide");
       source.delete("grown");
       catchUp(source, standby, id);
       standby.backup().promoteCluster(PromoteClusterRequest.getDefaultInstance());
       assertThat(standby.committed("shipping", "orders")).isOne();
+    }
+  }
+
+  /** Nobody can change it on the standby, and one lost disk would lose events after the switch. */
+  @Test
+  void aStandbyFollowsTheReplicationFactor() throws Exception {
+    try (BackedCluster source = new BackedCluster(3, dir.resolve("source"));
+        BackedCluster standby = new BackedCluster(3, dir.resolve("standby"))) {
+      source
+          .admin()
+          .createTopic(
+              CreateTopicRequest.newBuilder().setTopic("orders").setReplicationFactor(1).build());
+      String id = follow(source, standby);
+
+      source
+          .admin()
+          .alterTopic(
+              AlterTopicRequest.newBuilder().setTopic("orders").setReplicationFactor(3).build());
+      catchUp(source, standby, id);
+
+      assertThat(standby.topic("orders").getReplicationFactor()).isEqualTo(3);
+      eventually(() -> standby.replicas("orders"), all -> all.size() == 3);
     }
   }
 
@@ -94,7 +132,7 @@ class StandbyFaultsTest {
               .filter(one -> one.getReplicasList().stream().anyMatch(image::isObserver))
               .filter(one -> !one.getReplicasList().contains(leader))
               .findAny()
-              .orElseThrow();
+              .orElseThrow(() -> new AssertionError("each has metadata leader " + leader));
       int behind = partition.getReplicas(0);
       List<Integer> lost = partition.getReplicasList().subList(1, 3);
       standby.nodes.kill(behind);

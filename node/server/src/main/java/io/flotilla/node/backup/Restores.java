@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.common.collect.Iterables;
 import io.flotilla.node.backup.format.BackupFolder;
+import io.flotilla.node.backup.format.PointName;
 import io.flotilla.node.backup.restore.RestoreContext;
 import io.flotilla.node.backup.restore.RestorePlan;
 import io.flotilla.node.backup.restore.Restorer;
@@ -28,6 +29,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Restores {
 
-  /** A promotion goes ahead when the standby has imported nothing for this long. */
+  /** A promotion waits this long for a standby that imports nothing, and for the bucket. */
   private static final Duration STALL_MAX = Duration.ofSeconds(5);
 
   private static final Duration POLL = Duration.ofMillis(20);
@@ -74,12 +76,16 @@ public final class Restores {
     leadership = now;
     wanted.keySet().removeAll(running.keySet());
     for (RestoreJob job : wanted.values()) {
-      BackupFolder folder = new BackupFolder(node.buckets().open(job.getUrl()), job.getClusterId());
       RunningRestore one =
-          new RunningRestore(job, new Restorer(job.getNumber(), folder, target, context), turns);
+          new RunningRestore(
+              job, new Restorer(job.getNumber(), folder(job), target, context), turns);
       running.put(job.getNumber(), one);
       one.wake();
     }
+  }
+
+  private BackupFolder folder(RestoreJob job) {
+    return new BackupFolder(node.buckets().open(job.getUrl()), job.getClusterId());
   }
 
   /** The restores in progress, and the last ones that have ended. */
@@ -234,16 +240,19 @@ public final class Restores {
     }
     List<String> lacks = new ArrayList<>();
     long askedMs = node.time().unixMs();
-    if (!catchUp(number, askedMs, max)) {
-      lacks.add("newer points are still being imported");
-    }
+    CompletableFuture<Boolean> bucketAnswers = bucketAnswers(job);
+    boolean inTime = catchUp(number, askedMs, max);
     RestoreStatus now = status(number);
+    boolean behind = now.checkedUnixMs() < askedMs;
+    RunningRestore one = running.get(number);
+    lacks.addAll(one == null ? List.of() : one.restorer.lacks());
+    if (behind && lacks.isEmpty() && (!inTime || BackupNode.await(bucketAnswers))) {
+      lacks.add(
+          "the bucket's newest point is not imported yet"
+              + (now.obstacle().isEmpty() ? "" : ": " + now.obstacle()));
+    }
     if (!now.job().getCreated()) {
       lacks.add("the topics are not created yet");
-    }
-    RunningRestore one = running.get(number);
-    if (one != null && !one.restorer.isCheckedSinceRecovery()) {
-      lacks.add("what a forced recovery may have lost is not imported again yet");
     }
     lacks.addAll(lacks(node.image().restoringTopics(number)));
     if (!lacks.isEmpty() && !partial) {
@@ -257,13 +266,22 @@ public final class Restores {
         RestoreJob.newBuilder()
             .setEnded(true)
             .addAllGaps(Iterables.limit(lacks, MetadataLimits.RESTORE_NOTES_MAX));
-    if (now.checkedUnixMs() < askedMs || !now.obstacle().isEmpty()) {
+    if (behind) {
       end.addWarnings(
           "the source may have newer points: "
               + (now.obstacle().isEmpty() ? "the bucket does not answer" : now.obstacle()));
     }
     target.alter(AlterRestore.newBuilder().setNumber(number).setJob(end).build());
     return status(number);
+  }
+
+  /** If it does, a standby that is behind could still get the events. */
+  private CompletableFuture<Boolean> bucketAnswers(RestoreJob job) {
+    long from = PointName.of(job.getPoint()).number();
+    return CompletableFuture.runAsync(
+            () -> folder(job).points(from, (point, modified) -> false), context.readers())
+        .orTimeout(STALL_MAX.toMillis(), TimeUnit.MILLISECONDS)
+        .handle((done, fault) -> fault == null);
   }
 
   /**

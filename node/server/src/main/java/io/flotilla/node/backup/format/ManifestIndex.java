@@ -90,13 +90,14 @@ public final class ManifestIndex {
     }
   }
 
-  /** Reads some parts again. */
+  /** Reads some parts again. One that is lost meanwhile is thrown, and noted as damage. */
   public void scan(BitSet parts, Visitor visitor) {
     scan(
         manifest,
         parts,
         visitor,
         why -> {
+          damage.add(String.valueOf(why.getMessage()));
           throw why;
         });
   }

@@ -73,11 +73,9 @@ public final class Restorer {
     return standby.checkedUnixMs();
   }
 
-  /**
-   * Whether a standby has imported a whole point since the last forced recovery of a Raft group.
-   */
-  public boolean isCheckedSinceRecovery() {
-    return standby.isCheckedSinceRecovery();
+  /** What a standby is known to lack of the points that it has read, in words. */
+  public List<String> lacks() {
+    return standby.lacks();
   }
 
   /** The restore as the metadata has it now. */

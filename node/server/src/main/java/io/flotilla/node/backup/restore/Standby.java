@@ -49,10 +49,11 @@ final class Standby {
 
   private @Nullable SavedCluster saved;
   private @Nullable FlotillaException problem;
-  private int importedTopics = -1;
+  private boolean imported;
   private long skippedNumber;
   private volatile long checkedUnixMs;
   private volatile Map<Long, Integer> checkedRecoveries = Map.of();
+  private volatile @Nullable FlotillaException lastImportsProblem;
 
   Standby(Restorer restorer, BackupFolder folder, RestoreTarget target, RestoreContext context) {
     this.restorer = restorer;
@@ -65,8 +66,17 @@ final class Standby {
     return checkedUnixMs;
   }
 
-  boolean isCheckedSinceRecovery() {
-    return checkedRecoveries.entrySet().containsAll(restorer.recoveries().entrySet());
+  /** What it is known to lack of the points that it has read, in words. Any thread may call it. */
+  List<String> lacks() {
+    List<String> lacks = new ArrayList<>();
+    FlotillaException why = lastImportsProblem;
+    if (why != null) {
+      lacks.add(String.valueOf(why.getMessage()));
+    }
+    if (!checkedRecoveries.entrySet().containsAll(restorer.recoveries().entrySet())) {
+      lacks.add("what a forced recovery may have lost is not imported again yet");
+    }
+    return lacks;
   }
 
   /** Imports the current point if that is not done, and moves on to the next one. */
@@ -76,17 +86,17 @@ final class Standby {
       recoveries = recovered;
       logs.clear();
       offsets.clear();
-      importedTopics = -1;
+      imported = false;
     }
     PointName name = PointName.of(job.getPoint());
     SavedCluster point = current(name);
-    int topics = target.image().restoringTopics(job.getNumber()).size();
-    if (point != null && (problem != null || importedTopics != topics)) {
-      importedTopics = -1;
+    if (point != null && (problem != null || !isImported(point))) {
+      imported = false;
       problem = null;
       importPoint(job, point);
       checkedRecoveries = problem == null && name.whole() ? recovered : checkedRecoveries;
-      importedTopics = target.image().restoringTopics(job.getNumber()).size();
+      lastImportsProblem = problem;
+      imported = true;
     }
     long asked = context.time().unixMs();
     if (!recoveries.equals(restorer.recoveries()) || advance(restorer.job(), name, point)) {
@@ -95,16 +105,27 @@ final class Standby {
     if (problem != null) {
       throw problem;
     }
+    if (point != null && !isImported(point)) {
+      return Duration.ZERO;
+    }
     checkedUnixMs = asked;
     long intervalMs = point == null ? PAUSE_MS_MAX : point.point().getIntervalMs();
     return Duration.ofMillis(Math.max(50, Math.min(PAUSE_MS_MAX, intervalMs / 2)));
+  }
+
+  /** An operator may delete a topic here at any time, also during an import. */
+  private boolean isImported(SavedCluster point) {
+    MetadataImage image = target.image();
+    return imported
+        && point.catalog().getTopicsList().stream()
+            .allMatch(topic -> image.topic(topic.getName()) != null);
   }
 
   /** Null if the point is gone, as after a pause that was longer than the window. */
   private @Nullable SavedCluster current(PointName name) {
     if (saved == null || !saved.name().equals(name)) {
       saved = null;
-      importedTopics = -1;
+      imported = false;
       try {
         saved = new SavedCluster(folder, name, context.readers());
       } catch (FlotillaException why) {
@@ -262,7 +283,9 @@ final class Standby {
       problem =
           new FlotillaException(
               ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE,
-              why + ". If no later point continues this standby, promote it, or start a new one");
+              why
+                  + ". If no later point continues this standby, start a new one, or promote it"
+                  + " with --partial");
     }
     return false;
   }
@@ -303,6 +326,6 @@ final class Standby {
     target.alter(change.build());
     saved = next;
     problem = null;
-    importedTopics = -1;
+    imported = false;
   }
 }

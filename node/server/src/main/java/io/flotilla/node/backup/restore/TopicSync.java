@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Makes the topics and users of a restore match a catalog. Idempotent; blocks. */
@@ -96,26 +97,27 @@ record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreC
     if (saved == null) {
       target.deleteTopic(
           DeleteTopic.newBuilder().setName(topic.name()).setTopicId(topic.topicId()).build());
-    } else if (saved.getPartitions() > topic.partitionCount()
-        || !settings(saved).equals(topic.settings())) {
-      for (int count : saved.getEarlierPartitionCountsList()) {
-        if (count > topic.partitionCount()) { // Scheduled events are found by each earlier count.
-          alter(topic, settings(saved), count);
-        }
-      }
-      alter(topic, settings(saved), Math.max(saved.getPartitions(), topic.partitionCount()));
+      return;
     }
+    int wanted = Math.min(saved.getReplicationFactor(), nodes(target.image()));
+    AlterTopic.Builder change =
+        change(topic)
+            .setSet(settings(saved))
+            .setReplicationFactor(Math.max(wanted, topic.replicationFactor()));
+    if (wanted > topic.replicationFactor() || !change.getSet().equals(topic.settings())) {
+      target.alterTopic(change.build());
+    }
+    // Last, because they may not fit. Scheduled events are found by each earlier count.
+    Stream.concat(saved.getEarlierPartitionCountsList().stream(), Stream.of(saved.getPartitions()))
+        .filter(count -> count > topic.partitionCount())
+        .forEach(count -> target.alterTopic(change.setPartitions(count).build()));
   }
 
-  private void alter(TopicInfo topic, StoredTopicSettings settings, int partitions) {
-    target.alterTopic(
-        AlterTopic.newBuilder()
-            .setName(topic.name())
-            .setTopicId(topic.topicId())
-            .setRestore(job.getNumber())
-            .setSet(settings)
-            .setPartitions(partitions)
-            .build());
+  private AlterTopic.Builder change(TopicInfo topic) {
+    return AlterTopic.newBuilder()
+        .setName(topic.name())
+        .setTopicId(topic.topicId())
+        .setRestore(job.getNumber());
   }
 
   /** Before a restored topic opens. Its waiting events may have been cancelled after the point. */
@@ -123,7 +125,8 @@ record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreC
     TopicInfo topic = target.image().topic(partitions.get(0).target.topicId());
     if (topic != null
         && partitions.stream().anyMatch(one -> one.scheduled.getWaitingEvents() > 0)) {
-      alter(topic, topic.settings().toBuilder().setSchedulePaused(true).build(), 0);
+      target.alterTopic(
+          change(topic).setSet(topic.settings().toBuilder().setSchedulePaused(true)).build());
       warn(
           "scheduled events are paused, because some may have been published or cancelled since."
               + " Check them, then run: flotilla scheduled resume "

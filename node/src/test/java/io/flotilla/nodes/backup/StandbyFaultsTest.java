@@ -20,6 +20,7 @@ import io.flotilla.proto.v1.TopicSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -89,6 +90,66 @@ class StandbyFaultsTest {
       catchUp(source, standby, id);
       standby.backup().promoteCluster(PromoteClusterRequest.getDefaultInstance());
       assertThat(standby.committed("shipping", "orders")).isOne();
+    }
+  }
+
+  @Test
+  void aTopicThatDoesNotFitAtTheFirstPointCanBeDeletedAtTheSource() throws Exception {
+    Map<String, String> small = Map.of("FLOTILLA_PARTITIONS_MAX_PER_NODE", "20");
+    try (BackedCluster source = new BackedCluster(1, dir.resolve("source"));
+        BackedCluster standby = new BackedCluster(dir.resolve("standby"), small)) {
+      source.create("orders");
+      source.publish("orders", "a");
+      source.create("wide", 30, TopicSettings.newBuilder());
+      String id = follow(source, standby);
+      assertThat(refusedPromotion(standby)).contains("topic wide");
+
+      source.delete("wide");
+      catchUp(source, standby, id);
+      standby.backup().promoteCluster(PromoteClusterRequest.getDefaultInstance());
+
+      assertThat(standby.values("orders")).containsExactly("0=a");
+    }
+  }
+
+  /** A source whose nodes fail one after the other ends with points that are not whole. */
+  @Test
+  void aLastPointThatIsNotWholeDoesNotHideWhatTheStandbyLacks() throws Exception {
+    Path url = Files.createDirectory(dir.resolve("bucket"));
+    try (FaultyBucket bucket = FaultyBucket.at(url);
+        BackedCluster source = new BackedCluster(1, dir.resolve("source"));
+        BackedCluster standby = new BackedCluster(1, dir.resolve("standby"))) {
+      source.create("orders");
+      source.commit("shipping", "orders", 0);
+      String id = follow(source, standby);
+      standby.nodes.stop(1);
+      List<Path> imported = BackedCluster.files(url, "m-");
+      source.publish("orders", "a");
+      source.commit("shipping", "orders", 1);
+      source.now();
+      bucket.fail((kind, name) -> kind == FaultyBucket.Kind.PUT && name.contains("/groups/"));
+      source.publish("orders", "never uploaded");
+      eventually(source::status, backup -> backup.getBehindCount() > 0);
+      source.alter("orders", TopicSettings.newBuilder().setRetentionMs(-1));
+      eventually(() -> BackedCluster.files(url, "0").toString(), all -> all.contains("-partial"));
+      source.nodes.kill(1);
+      List<Path> lost = new ArrayList<>(BackedCluster.files(url, "m-"));
+      lost.removeAll(imported);
+      for (Path manifest : lost) {
+        Files.move(manifest, Path.of(manifest + "-away"));
+      }
+      standby.nodes.begin(1).join();
+      eventually(() -> standby.topic("orders").getSettings().getRetentionMs(), ms -> ms == -1);
+
+      assertThat(refusedPromotion(standby)).contains("is missing");
+
+      for (Path manifest : lost) {
+        Files.move(Path.of(manifest + "-away"), manifest);
+      }
+      eventually(() -> standby.values("orders"), List.of("0=a")::equals);
+      eventually(() -> standby.restore(id).getObstacle(), String::isEmpty);
+      assertThat(refusedPromotion(standby)).contains("committed offsets");
+      standby.backup().promoteCluster(PromoteClusterRequest.newBuilder().setPartial(true).build());
     }
   }
 

@@ -251,8 +251,11 @@ public final class Restores {
           "the bucket's newest point is not imported yet"
               + (now.obstacle().isEmpty() ? "" : ": " + now.obstacle()));
     }
-    if (!now.job().getCreated()) {
-      lacks.add("the topics are not created yet");
+    if (now.job().getReachedUnixMs() == 0) {
+      lacks.add("no point is completely imported yet");
+    } else if (now.job().getReachedUnixMs() < now.job().getWholeBeganUnixMs()
+        && !PointName.of(now.job().getPoint()).whole()) {
+      lacks.add("the committed offsets of the last whole point are not imported");
     }
     lacks.addAll(lacks(node.image().restoringTopics(number)));
     if (!lacks.isEmpty() && !partial) {

@@ -24,7 +24,7 @@ public final class ClusterPromoteCommand extends ClusterAction<RestoreOutput> {
 
   @Option(
       names = "--partial",
-      description = "Also opens topics that are incomplete, or have stopped following.")
+      description = "Goes ahead although events or committed offsets are not imported.")
   boolean partial;
 
   @Override

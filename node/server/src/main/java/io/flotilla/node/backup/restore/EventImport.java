@@ -97,7 +97,10 @@ record EventImport(
         copy.failure =
             new FlotillaException(
                 outcome.getError(),
-                "the source has lost events of " + copy + " that this cluster has imported");
+                "this cluster has events of "
+                    + copy
+                    + " that the point lacks: the source has lost them, or a forced recovery has"
+                    + " taken this cluster back to an earlier point");
       } else if (outcome.getError() != ErrorReason.ERROR_REASON_POLICY_VIOLATION) {
         ImportBuffer.requireAccepted(copy, outcome);
       } else { // The metadata was rolled back to before the topic opened.

@@ -66,12 +66,13 @@ public record RestorePlan(RestoreJob job, SavedCluster saved, List<CatalogTopic>
     return new RestorePlan(job.build(), saved, topics);
   }
 
-  /** The fields of a restore that describe its point. */
+  /** The fields of a restore that describe its point. A 0 changes nothing in a merge. */
   static RestoreJob at(SavedCluster saved) {
     return RestoreJob.newBuilder()
         .setPoint(saved.name().toString())
         .setPointBeganUnixMs(saved.point().getBeganUnixMs())
         .setPointRun(saved.point().getRun())
+        .setWholeBeganUnixMs(saved.name().whole() ? saved.point().getBeganUnixMs() : 0)
         .build();
   }
 

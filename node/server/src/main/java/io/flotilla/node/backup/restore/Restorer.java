@@ -134,7 +134,14 @@ public final class Restorer {
         Point users = folder.point(PointName.of(job.getUsersPoint()));
         sync.users(folder.catalog(users).getAccessList());
       }
-      sync.topics();
+      try {
+        sync.topics();
+      } catch (FlotillaException why) {
+        // A standby tries again with each point, and a later one may delete the topic.
+        if (!job.getFollow() || why.reason() != ErrorReason.ERROR_REASON_PARTITION_LIMIT) {
+          throw why;
+        }
+      }
       RestoreJob size = RestorePlan.measure(point, sync.wanted(), target, context);
       target.alter(change().setJob(size.toBuilder().setCreated(true)).build());
     }

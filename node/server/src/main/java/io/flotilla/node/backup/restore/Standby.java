@@ -172,23 +172,29 @@ final class Standby {
     }
   }
 
-  /** A Raft group that is behind has nothing new, and its manifest may be older than our logs. */
+  /**
+   * The manifest of a Raft group that is behind may be older than our logs. It may also have what
+   * an earlier import has failed to get.
+   */
   private void importEvents(RestoreJob job, SavedCluster point, List<PartitionCopy> all) {
     List<PartitionCopy> changed = new ArrayList<>();
     for (PartitionCopy copy : all) {
-      boolean behind = point.group(copy.index.raftGroup()).getBehindSinceUnixMs() != 0;
-      boolean same =
-          copy.saved.log().equals(logs.get(copy.target)) && copy.index.damage().isEmpty();
-      if (same || (behind && job.getReachedUnixMs() != 0)) {
+      if (copy.saved.log().equals(logs.get(copy.target)) && copy.index.damage().isEmpty()) {
         copy.next = copy.saved.log().getEndOffset();
       } else {
         changed.add(copy);
       }
     }
     restorer.importEvents(job, changed);
-    changed.stream()
-        .filter(copy -> copy.failure == null)
-        .forEach(copy -> logs.put(copy.target, copy.saved.log()));
+    for (PartitionCopy copy : changed) {
+      FlotillaException why = copy.failure;
+      if (why == null) {
+        logs.put(copy.target, copy.saved.log());
+      } else if (why.reason() == ErrorReason.ERROR_REASON_HISTORY_LOST
+          && point.group(copy.index.raftGroup()).getBehindSinceUnixMs() != 0) {
+        copy.failure = null;
+      }
+    }
   }
 
   /**

@@ -39,7 +39,7 @@ func work(client pb.WorkServiceClient, join *pb.JoinWork) error {
 			if failure := handle(leased.Received.Event, leased.DeliveryAttempt); failure != nil {
 				stream.Send(&pb.WorkRequest{Request: &pb.WorkRequest_Nack{Nack: &pb.Nack{AckIds: ids, Reason: fmt.Sprintf("%q", failure)}}})
 			} else {
-				stream.Send(&pb.WorkRequest{Request: &pb.WorkRequest_Ack{Ack: &pb.AckIds{AckIds: ids}}})
+				stream.Send(&pb.WorkRequest{Request: &pb.WorkRequest_Ack{Ack: &pb.AckIdList{AckIds: ids}}})
 			}
 		}
 	}

@@ -13,6 +13,7 @@ import io.flotilla.proto.v1.ClusterServiceOuterClass;
 import io.flotilla.proto.v1.GroupService;
 import io.flotilla.proto.v1.JoinServiceOuterClass;
 import io.flotilla.proto.v1.ScheduleServiceOuterClass;
+import io.flotilla.proto.v1.WorkServiceOuterClass;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -107,6 +108,7 @@ class ProtoNamesTest {
                 ScheduleServiceOuterClass.getDescriptor(),
                 ClusterServiceOuterClass.getDescriptor(),
                 GroupService.getDescriptor(),
+                WorkServiceOuterClass.getDescriptor(),
                 JoinServiceOuterClass.getDescriptor())
             .flatMap(ProtoNamesTest::withImports)
             .filter(file -> file.getPackage().equals("flotilla.v1"))

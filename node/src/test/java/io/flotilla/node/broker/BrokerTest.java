@@ -67,6 +67,7 @@ class BrokerTest {
           "openProducer", "name: 'p'",
           "publishStream", "open { producer_name: 'p' }",
           "fetchStream", "add { fetch_id: 1 topic: 't' start { kind: START_FROM_EARLIEST } }",
+          "work", "join { group: 'g' topics: 't' }",
           "consume", "join { group: 'g' topics: 't' start { kind: START_FROM_EARLIEST } }");
 
   /** Any user may call these. They show only what the user may describe. */

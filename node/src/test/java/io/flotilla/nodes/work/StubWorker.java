@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.nodes.fixture.Responses;
 import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.proto.v1.AckIds;
+import io.flotilla.proto.v1.AckIdList;
 import io.flotilla.proto.v1.AckResult;
 import io.flotilla.proto.v1.JoinWork;
 import io.flotilla.proto.v1.Joined;
@@ -84,11 +84,11 @@ public final class StubWorker implements AutoCloseable {
   }
 
   public ErrorReason ack(String id) {
-    return answer(id, WorkRequest.newBuilder().setAck(AckIds.newBuilder().addAckIds(id)));
+    return answer(id, WorkRequest.newBuilder().setAck(AckIdList.newBuilder().addAckIds(id)));
   }
 
   public ErrorReason release(LeasedEvent event) {
-    var ids = AckIds.newBuilder().addAckIds(event.getAckId());
+    var ids = AckIdList.newBuilder().addAckIds(event.getAckId());
     return answer(event.getAckId(), WorkRequest.newBuilder().setRelease(ids));
   }
 

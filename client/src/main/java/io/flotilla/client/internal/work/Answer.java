@@ -2,7 +2,7 @@ package io.flotilla.client.internal.work;
 
 import io.flotilla.client.NackException;
 import io.flotilla.client.WorkOptions;
-import io.flotilla.proto.v1.AckIds;
+import io.flotilla.proto.v1.AckIdList;
 import io.flotilla.proto.v1.Nack;
 import io.flotilla.proto.v1.WorkRequest;
 import java.time.Duration;
@@ -56,9 +56,9 @@ record Answer(Kind kind, Nack nack) {
   WorkRequest request(List<String> ackIds) {
     WorkRequest.Builder request = WorkRequest.newBuilder();
     return switch (kind) {
-      case ACK -> request.setAck(AckIds.newBuilder().addAllAckIds(ackIds)).build();
+      case ACK -> request.setAck(AckIdList.newBuilder().addAllAckIds(ackIds)).build();
       case NACK -> request.setNack(nack.toBuilder().addAllAckIds(ackIds)).build();
-      case RELEASE -> request.setRelease(AckIds.newBuilder().addAllAckIds(ackIds)).build();
+      case RELEASE -> request.setRelease(AckIdList.newBuilder().addAllAckIds(ackIds)).build();
     };
   }
 }

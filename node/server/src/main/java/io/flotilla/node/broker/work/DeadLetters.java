@@ -26,7 +26,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,8 +87,7 @@ final class DeadLetters {
     int bytes = event.getSerializedSize();
     context.account().add(bytes);
     var unused =
-        CompletableFuture.supplyAsync(() -> withinQuota(bytes), serial)
-            .thenCompose(Function.identity())
+        withinQuota(bytes)
             .thenCompose(checked -> find())
             .thenCompose(
                 target ->

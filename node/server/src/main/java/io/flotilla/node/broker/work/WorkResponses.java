@@ -13,7 +13,7 @@ import io.flotilla.node.queue.AckId;
 import io.flotilla.proto.internal.v1.GrantedEvent;
 import io.flotilla.proto.internal.v1.SessionJoined;
 import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.proto.v1.AckIds;
+import io.flotilla.proto.v1.AckIdList;
 import io.flotilla.proto.v1.AckResult;
 import io.flotilla.proto.v1.JoinWork;
 import io.flotilla.proto.v1.Joined;
@@ -120,7 +120,7 @@ final class WorkResponses {
 
   void expired(List<AckId> ids) {
     if (!ids.isEmpty()) {
-      var texts = AckIds.newBuilder().addAllAckIds(Lists.transform(ids, AckId::text));
+      var texts = AckIdList.newBuilder().addAllAckIds(Lists.transform(ids, AckId::text));
       send(WorkResponse.newBuilder().setExpired(texts));
     }
   }

@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
  * collector of Kafka's own start scripts. KafkaLoad generates the load. Each append to a topic is
  * synced before it is acknowledged ({@code flush.messages=1}), as Flotilla always does.
  */
-final class KafkaPeer implements Peer {
+public final class KafkaPeer implements Peer {
   private static final int BROKERS = 3;
   private static final String STORAGE = "kafka.tools.StorageTool";
   private static final long STOP_SECONDS = 30;
@@ -34,7 +34,7 @@ final class KafkaPeer implements Peer {
    * @param port the first of six ports
    * @param home Flotilla's built source tree, with Kafka in cluster-tests/target/kafka
    */
-  KafkaPeer(int port, Path home, Path folder) {
+  public KafkaPeer(int port, Path home, Path folder) {
     this.port = port;
     this.home = home;
     this.folder = folder;
@@ -87,7 +87,7 @@ final class KafkaPeer implements Peer {
     return IntStream.rangeClosed(1, BROKERS).mapToObj(each).collect(Collectors.joining(","));
   }
 
-  String servers() {
+  public String servers() {
     return all(broker -> "127.0.0.1:" + client(broker));
   }
 

@@ -41,6 +41,7 @@ import java.util.stream.Stream;
  *       holds gigabytes. {@code secure} measures the cost of TLS, tokens and rules. {@code store}
  *       compares a node that holds a terabyte with an empty one.
  *   <li>{@code backup} stands for all of {@link BackupFigures}. They run without other figures.
+ *   <li>{@code work} stands for all of {@link WorkFigures}. They run without others, too.
  * </ul>
  */
 public final class ClusterFigures {
@@ -75,6 +76,10 @@ public final class ClusterFigures {
     }
     if (Stream.of(args).anyMatch(figure -> figure.startsWith("backup"))) {
       BackupFigures.run(nodes, List.of(args).subList(1, args.length));
+      return;
+    }
+    if (Stream.of(args).anyMatch(figure -> figure.startsWith("work"))) {
+      WorkFigures.run(nodes, List.of(args).subList(1, args.length));
       return;
     }
     String settings = List.of(args).contains("drain") ? DiskFigures.NO_BALANCING : "";

@@ -8,6 +8,9 @@ import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.GroupAdminServiceGrpc;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.flotilla.proto.v1.WorkRequest;
+import io.flotilla.proto.v1.WorkResponse;
+import io.flotilla.proto.v1.WorkServiceGrpc;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -20,6 +23,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.AbstractStub;
+import io.grpc.stub.BlockingClientCall;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -131,6 +136,12 @@ public final class Wire implements AutoCloseable {
 
   public GroupConsumerServiceGrpc.GroupConsumerServiceStub members() {
     return GroupConsumerServiceGrpc.newStub(channel);
+  }
+
+  /** Opens a worker's stream. */
+  public BlockingClientCall<WorkRequest, WorkResponse> work() {
+    return ClientCalls.blockingBidiStreamingCall(
+        channel, WorkServiceGrpc.getWorkMethod(), CallOptions.DEFAULT);
   }
 
   /** The internal service between nodes. */

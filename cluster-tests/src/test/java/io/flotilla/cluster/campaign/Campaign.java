@@ -7,9 +7,11 @@ import io.flotilla.cluster.check.History;
 import io.flotilla.cluster.check.HistoryFile;
 import io.flotilla.cluster.check.Violation;
 import io.flotilla.cluster.check.Violation.Invariant;
+import io.flotilla.cluster.check.WorkCheck;
 import io.flotilla.cluster.harness.TestBucket;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.FullLoad;
+import io.flotilla.cluster.workload.JobLoad;
 import io.flotilla.cluster.workload.Target;
 import io.flotilla.cluster.workload.TieredLoad;
 import java.io.IOException;
@@ -32,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs scenarios on one cluster, one after the other, and checks each. Each scenario has its own
  * topic under full load. It fails as void if too few events were acknowledged or no fault was
- * injected. With a bucket the backup runs, and {@link #loseAllAndRestore} ends the campaign.
- * Confined to the test's thread.
+ * injected. With a bucket the backup and a {@link JobLoad} run, and {@link #loseAllAndRestore} ends
+ * the campaign. Confined to the test's thread.
  */
 final class Campaign {
   /** The availability target; see DESIGN, "What it must reach". */
@@ -152,24 +154,34 @@ final class Campaign {
     FullLoad load = FullLoad.start(cluster, target, random.nextLong());
     try (load;
         TieredLoad tiered =
-            backup == null ? null : new TieredLoad(cluster, topic + "-tiered", seed)) {
+            backup == null ? null : new TieredLoad(cluster, topic + "-tiered", seed);
+        JobLoad jobs = backup == null ? null : new JobLoad(cluster, topic + "-jobs", seed)) {
       TestBucket bucket = backup == null ? null : backup.bucket();
       Stage stage = new Stage(cluster, load, topic, PARTITIONS, random, kills, calms, bucket);
       List<Violation> stuck = new ArrayList<>();
       Duration caughtUp = Duration.ZERO;
       try {
-        caughtUp = hurt(rounds, load, tiered, stage);
+        caughtUp = hurt(rounds, load, tiered, jobs, stage);
+        if (jobs != null) {
+          stuck.addAll(WorkCheck.check(jobs.record()));
+        }
         if (backup != null && first != null && tiered != null) {
           History evicted = tiered.record();
           stuck.addAll(Checker.check(evicted));
           last.put(tiered.topic(), evicted);
           backup.check(first, load.history().acknowledged());
         }
+        if (jobs != null && stuck.isEmpty()) {
+          jobs.delete();
+        }
       } catch (AssertionError e) {
         System.out.printf("%s: STUCK, seed=%d: %s%n", name, seed, e.getMessage());
         stuck.add(new Violation(Invariant.GOES_ON, String.valueOf(e.getMessage())));
         if (tiered != null) {
           tiered.close();
+        }
+        if (jobs != null) {
+          jobs.close();
         }
         dumpWhatCanBe(load);
       }
@@ -197,13 +209,20 @@ final class Campaign {
 
   /** Returns how long the cluster took to recover fully. */
   private static Duration hurt(
-      Consumer<Stage> rounds, FullLoad load, @Nullable TieredLoad tiered, Stage stage) {
+      Consumer<Stage> rounds,
+      FullLoad load,
+      @Nullable TieredLoad tiered,
+      @Nullable JobLoad jobs,
+      Stage stage) {
     load.awaitAcknowledged(SOME, SOON);
     rounds.accept(stage);
     load.awaitAcknowledged(SOME, SOON);
     long healed = System.nanoTime();
     if (tiered != null) {
       tiered.stop();
+    }
+    if (jobs != null) {
+      jobs.stop();
     }
     load.finish();
     return Duration.ofNanos(System.nanoTime() - healed);

@@ -55,6 +55,18 @@ public record Violation(Invariant invariant, String facts) {
     TOPIC_IS_NEW,
     /** M4: a process never has older metadata than before. */
     REVISION_NEVER_FALLS,
+    /** Q1: a work group settles an event only by an ack or as a dead letter. */
+    WORK_IS_DONE,
+    /** Q2: a key has at most one lease, on its first open event. */
+    ONE_LEASE_PER_KEY,
+    /** Q3: after a confirmed ack, the event is not leased again. */
+    ACK_IS_KEPT,
+    /** Q4: no retry comes before its backoff, and only an event's own failures park it. */
+    RETRY_IS_FAIR,
+    /** Q5: an event that is settled after its last failure is in the dead-letter topic. */
+    DEAD_LETTER_IS_KEPT,
+    /** D1: a scheduled event is published once and not early, or it is cancelled. */
+    SCHEDULED_ONCE,
     /** Availability: when nodes fail, service resumes within the target times. */
     GOES_ON
   }

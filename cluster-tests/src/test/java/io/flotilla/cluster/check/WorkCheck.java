@@ -1,0 +1,179 @@
+package io.flotilla.cluster.check;
+
+import static java.util.stream.Collectors.groupingBy;
+
+import io.flotilla.cluster.check.Violation.Invariant;
+import io.flotilla.cluster.check.WorkHistory.Answer;
+import io.flotilla.cluster.check.WorkHistory.Call;
+import io.flotilla.cluster.check.WorkHistory.DeadLetter;
+import io.flotilla.cluster.check.WorkHistory.Run;
+import io.flotilla.cluster.check.WorkHistory.State;
+import io.flotilla.cluster.check.WorkHistory.Stored;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks the guarantees of work groups and scheduled events.
+ *
+ * <p>A worker whose lease has ended may run at any time, and may never learn of that. So a run
+ * binds others only if its lease is proved to have lasted. Two kinds are: one whose nack was
+ * confirmed, and the last attempt of an event that is no dead letter. A confirmed ack proves less,
+ * because the ack of a settled event succeeds, too.
+ */
+public final class WorkCheck {
+
+  /** Due times follow the time that the nodes agree on, which they learn with some delay. */
+  private static final long CLOCK_ERROR_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** Only later leases are exclusive, so that their loss is the event's own failure. */
+  private static final int LOSSES_WITHOUT_BLAME = 2;
+
+  private final WorkHistory history;
+  private final Map<Stored, List<Run>> runs;
+  private final Map<Stored, List<DeadLetter>> deadLetters;
+  private final Findings findings = new Findings();
+
+  private WorkCheck(WorkHistory history) {
+    this.history = history;
+    this.runs =
+        history.runs().stream()
+            .sorted(Comparator.comparingInt(Run::attempt))
+            .collect(groupingBy(Run::event));
+    this.deadLetters = history.deadLetters().stream().collect(groupingBy(DeadLetter::original));
+  }
+
+  /** Returns the violations; none if the history is sound. */
+  public static List<Violation> check(WorkHistory history) {
+    WorkCheck check = new WorkCheck(history);
+    check.checkContent();
+    check.checkKeys();
+    history.events().forEach(check::checkSettled);
+    Map<String, List<Stored>> copies = history.events().stream().collect(groupingBy(Stored::value));
+    history.calls().stream()
+        .collect(groupingBy(Call::id))
+        .forEach((id, calls) -> check.checkScheduled(calls, copies.getOrDefault(id, List.of())));
+    return check.findings.all();
+  }
+
+  private List<Run> runsOf(Stored event) {
+    return runs.getOrDefault(event, List.of());
+  }
+
+  private void report(Invariant invariant, Stored event, String what) {
+    findings.report(invariant, event + " " + what + "; its runs: " + runsOf(event));
+  }
+
+  private void checkContent() {
+    Set<Stored> stored = Set.copyOf(history.events());
+    runs.keySet().stream()
+        .filter(event -> !stored.contains(event))
+        .forEach(event -> report(Invariant.NO_PHANTOM, event, "is not in the topic"));
+    deadLetters.keySet().stream()
+        .filter(event -> !stored.contains(event))
+        .forEach(event -> report(Invariant.DEAD_LETTER_IS_KEPT, event, "is no true copy"));
+  }
+
+  /** Goes through the runs of each key in the order in which their leases must have been given. */
+  private void checkKeys() {
+    Map<String, Run> lastProved = new HashMap<>();
+    for (Stored event : history.events()) {
+      String key = event.partition() + "/" + event.key();
+      List<Run> all = runsOf(event);
+      for (int i = 0; i < all.size(); i++) {
+        Run run = all.get(i);
+        if (i > 0 && all.get(i - 1).attempt() == run.attempt()) {
+          report(Invariant.ONE_LEASE_PER_KEY, event, "had attempt " + run.attempt() + " twice");
+        }
+        checkFollows(lastProved.get(key), run);
+        if (run.isConfirmed(Answer.NACK)
+            || (i == all.size() - 1 && !deadLetters.containsKey(event))) {
+          lastProved.put(key, run);
+        }
+      }
+    }
+  }
+
+  private void checkFollows(@Nullable Run proved, Run run) {
+    if (proved == null) {
+      return;
+    }
+    long waited = run.beganNanos() - proved.endedNanos();
+    if (waited < 0) {
+      report(Invariant.ONE_LEASE_PER_KEY, run.event(), "began before the end of " + proved);
+    } else if (proved.event().equals(run.event())
+        && waited < history.backoff().toNanos() - CLOCK_ERROR_NANOS) {
+      report(Invariant.RETRY_IS_FAIR, run.event(), "was retried after " + waited + " ns");
+    }
+  }
+
+  private void checkSettled(Stored event) {
+    List<Run> all = runsOf(event);
+    List<DeadLetter> copies = deadLetters.getOrDefault(event, List.of());
+    List<Run> proved = all.stream().filter(run -> run.isConfirmed(Answer.NACK)).toList();
+    if (!copies.isEmpty()) {
+      copies.forEach(copy -> checkParked(copy, all));
+    } else if (all.isEmpty()) {
+      report(Invariant.WORK_IS_DONE, event, "was never delivered");
+    } else {
+      Run last = all.get(all.size() - 1);
+      proved = List.of(last);
+      if (last.answer() == Answer.NACK && last.attempt() >= history.maxAttempts()) {
+        report(Invariant.DEAD_LETTER_IS_KEPT, event, "has failed, and has no dead letter");
+      } else if (last.answer() != Answer.ACK || (last.expired() && last.confirmedNanos() == null)) {
+        report(Invariant.WORK_IS_DONE, event, "was settled without an ack of its last lease");
+      }
+    }
+    long openUntil = proved.stream().mapToLong(Run::endedNanos).max().orElse(Long.MIN_VALUE);
+    if (all.stream()
+        .filter(run -> run.isConfirmed(Answer.ACK))
+        .anyMatch(run -> Objects.requireNonNull(run.confirmedNanos()) < openUntil)) {
+      report(Invariant.ACK_IS_KEPT, event, "was open after a confirmed ack");
+    }
+  }
+
+  private void checkParked(DeadLetter copy, List<Run> all) {
+    long nacks = all.stream().filter(run -> run.answer() == Answer.NACK).count();
+    long blamed = Math.max(0, copy.deliveries() - nacks - LOSSES_WITHOUT_BLAME);
+    if (nacks + blamed < history.maxAttempts()) {
+      report(
+          Invariant.RETRY_IS_FAIR,
+          copy.original(),
+          "was parked after " + copy.deliveries() + " deliveries");
+    }
+  }
+
+  private void checkScheduled(List<Call> calls, List<Stored> copies) {
+    boolean waited = false;
+    boolean mayBeCancelled = false;
+    boolean sound = copies.size() <= 1;
+    for (Call call : calls) {
+      sound &=
+          switch (call.state()) {
+            case PUBLISHED ->
+                copies.stream()
+                    .anyMatch(
+                        e -> e.partition() == call.partition() && e.offset() == call.offset());
+            case CANCELLED -> copies.isEmpty() && (call.cancels() || mayBeCancelled);
+            case UNKNOWN -> copies.isEmpty() && !waited;
+            case WAITING, NO_RESPONSE -> true;
+          };
+      waited |= call.state() == State.WAITING;
+      mayBeCancelled |= call.cancels();
+    }
+    if (!sound || (waited && !mayBeCancelled && copies.isEmpty())) {
+      findings.report(Invariant.SCHEDULED_ONCE, "in the topic as " + copies + " after " + calls);
+    }
+    long due = calls.get(0).dueNanos() - CLOCK_ERROR_NANOS;
+    List<Run> seen = copies.stream().flatMap(copy -> runsOf(copy).stream()).toList();
+    if (seen.stream().anyMatch(run -> run.beganNanos() < due)
+        || calls.stream().anyMatch(c -> c.state() == State.PUBLISHED && c.completedNanos() < due)) {
+      findings.report(Invariant.SCHEDULED_ONCE, "published early: " + calls + ", " + seen);
+    }
+  }
+}

@@ -1,0 +1,103 @@
+package io.flotilla.cluster.workload;
+
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.NackException;
+import io.flotilla.client.ReceivedEvent;
+import io.flotilla.client.WorkListener;
+import io.flotilla.client.WorkOptions;
+import io.flotilla.client.Worker;
+import io.flotilla.cluster.check.WorkHistory.Stored;
+import io.flotilla.cluster.harness.TestCluster;
+import io.flotilla.cluster.workload.Jobs.Attempt;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+
+/** A worker of the Java client. From time to time it is closed, and replaced by a new one. */
+final class JavaWorker extends Client implements WorkListener {
+  private static final Duration SHORT_LEASE = Duration.ofSeconds(2);
+
+  /** One in so many attempts hangs, if this worker's do. */
+  private static final int HANGING = 40;
+
+  private final Jobs jobs;
+  private final String name;
+  private final boolean hangs;
+  private final FlotillaClient client;
+  private final WorkOptions options;
+  private final Map<ReceivedEvent, Attempt> attempts =
+      Collections.synchronizedMap(new IdentityHashMap<>());
+
+  /**
+   * @param hangs some attempts outlast their leases, which are short. Otherwise leases are so long
+   *     that the group is stuck if the cluster overlooks one
+   */
+  JavaWorker(TestCluster cluster, Jobs jobs, String name, boolean hangs, long seed) {
+    super(cluster, name, seed, 0);
+    this.jobs = jobs;
+    this.name = name;
+    this.hangs = hangs;
+    this.client = FlotillaClient.connect(cluster.servers());
+    WorkOptions usual =
+        WorkOptions.of(jobs.group, jobs.topic)
+            .clientId(name)
+            .concurrency(4)
+            .maxAttempts(Jobs.MAX_ATTEMPTS)
+            .minBackoff(Jobs.BACKOFF)
+            .maxBackoff(Jobs.BACKOFF)
+            .deadLetterTopic(jobs.deadLetterTopic);
+    this.options = hangs ? usual.lease(SHORT_LEASE) : usual;
+  }
+
+  @Override
+  void step() {
+    CompletableFuture<Void> running;
+    try (Worker worker = client.worker(options.listener(this))) {
+      running =
+          CompletableFuture.runAsync(
+              () -> worker.run(this::handle), task -> new Thread(task, name).start());
+      pause(10_000 + random.nextInt(50_000));
+    }
+    running.join();
+  }
+
+  private void handle(ReceivedEvent event) {
+    Stored stored =
+        new Stored(
+            event.partition(),
+            event.offset(),
+            Objects.requireNonNull(event.keyText()),
+            Objects.requireNonNull(event.valueText()));
+    Attempt attempt = jobs.begin(name, stored, event.deliveryAttempt());
+    attempts.put(event, attempt);
+    ThreadLocalRandom dice = ThreadLocalRandom.current();
+    // An interrupt ends the pause. The answer then comes after the lease has ended.
+    pause(hangs && dice.nextInt(HANGING) == 0 ? 2 * SHORT_LEASE.toMillis() : dice.nextInt(100));
+    if (!attempt.end()) {
+      throw NackException.retry("it fails on purpose");
+    }
+  }
+
+  @Override
+  public void acknowledged(ReceivedEvent event) {
+    Objects.requireNonNull(attempts.get(event)).confirm();
+  }
+
+  @Override
+  public void expired(ReceivedEvent event) {
+    Attempt attempt = attempts.get(event);
+    if (attempt != null) { // Otherwise its handler is about to begin.
+      attempt.expire();
+    }
+  }
+
+  @Override
+  public void close() {
+    super.close();
+    client.close();
+  }
+}

@@ -1,0 +1,160 @@
+package io.flotilla.cluster.workload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.GroupPartitionDescription;
+import io.flotilla.cluster.check.WorkHistory;
+import io.flotilla.cluster.check.WorkHistory.Answer;
+import io.flotilla.cluster.check.WorkHistory.DeadLetter;
+import io.flotilla.cluster.check.WorkHistory.State;
+import io.flotilla.cluster.check.WorkHistory.Stored;
+import io.flotilla.cluster.harness.Await;
+import io.flotilla.cluster.harness.TestCluster;
+import io.flotilla.proto.types.v1.ReceivedEvent;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * A light load of workers on a topic with keys, whose events are published or scheduled. Attempts
+ * fail at random, and some events always do. Workers hang, leave and are killed. Confined to the
+ * test's thread, except for the clients' own threads.
+ */
+public final class JobLoad implements AutoCloseable {
+  private static final int PARTITIONS = 3;
+  private static final Duration TICK = Duration.ofMillis(500);
+  private static final Duration SETTLE_MAX = Duration.ofSeconds(60);
+
+  private final TestCluster cluster;
+  private final Jobs jobs;
+  private final FlotillaClient client;
+  private final Workload writer;
+  private final ScheduleWriter scheduler;
+  private final DoomedWorker doomed;
+  private final List<JavaWorker> workers;
+
+  /** Creates the topic and its dead-letter topic, and starts the clients. */
+  public JobLoad(TestCluster cluster, String topic, long seed) {
+    Random random = new Random(seed);
+    this.cluster = cluster;
+    this.jobs = new Jobs(topic);
+    cluster.createTopic(topic, PARTITIONS);
+    cluster.createTopic(jobs.deadLetterTopic, 1);
+    client = FlotillaClient.connect(cluster.servers());
+    writer = Workload.start(cluster.servers(), topic, 1, TICK, random.nextLong());
+    scheduler = new ScheduleWriter(cluster, topic, random.nextLong());
+    doomed = new DoomedWorker(cluster, jobs, random.nextLong());
+    workers =
+        IntStream.rangeClosed(1, 3)
+            .mapToObj(n -> new JavaWorker(cluster, jobs, "worker " + n, n == 1, random.nextLong()))
+            .toList();
+    clients().forEach(Client::start);
+  }
+
+  private Stream<Client> clients() {
+    return Stream.concat(Stream.of(scheduler, doomed), workers.stream());
+  }
+
+  /** Ends the load in a healed cluster, once all events are published and settled. */
+  public void stop() {
+    scheduler.stop();
+    doomed.stop();
+    writer.finish();
+    Await.untilNone(
+        "no scheduled event waits",
+        SETTLE_MAX,
+        () -> client.scheduler().list(jobs.topic).map(String::valueOf).toList());
+    workers.forEach(Client::requireWell);
+    Await.untilNone("all events are settled", SETTLE_MAX, this::open);
+    workers.forEach(Client::askToStop);
+    workers.forEach(Client::stop);
+  }
+
+  private List<String> open() {
+    List<Long> ends = FullLoad.ends(cluster, jobs.topic);
+    List<GroupPartitionDescription> all = client.admin().describeGroup(jobs.group).partitions();
+    if (all.size() < PARTITIONS) {
+      return List.of("only " + all);
+    }
+    return all.stream()
+        .filter(one -> !ends.get(one.partition().partition()).equals(one.committedOffset()))
+        .map(String::valueOf)
+        .toList();
+  }
+
+  /** After {@link #stop}, when all replicas have caught up. Fails if the load proves nothing. */
+  public WorkHistory record() {
+    List<Stored> events =
+        IntStream.range(0, PARTITIONS)
+            .boxed()
+            .flatMap(number -> ReplicaDump.read(cluster.anyWire(), jobs.topic, number).stream())
+            .map(JobLoad::stored)
+            .toList();
+    List<DeadLetter> dead =
+        ReplicaDump.read(cluster.anyWire(), jobs.deadLetterTopic, 0).stream()
+            .map(JobLoad::deadLetter)
+            .toList();
+    WorkHistory history =
+        new WorkHistory(
+            Jobs.MAX_ATTEMPTS, Jobs.BACKOFF, events, dead, jobs.runs(), scheduler.calls());
+    long cancelled = history.calls().stream().filter(c -> c.state() == State.CANCELLED).count();
+    System.out.printf(
+        "  work: %d events, %d runs (%d expired, %d killed), %d dead letters;"
+            + " %d calls to schedule or cancel (%d said CANCELLED)%n",
+        events.size(),
+        history.runs().size(),
+        history.runs().stream().filter(WorkHistory.Run::expired).count(),
+        history.runs().stream().filter(run -> run.answer() == Answer.NONE).count(),
+        dead.size(),
+        history.calls().size(),
+        cancelled);
+    assertThat(history.calls()).as("void").anyMatch(call -> call.state() == State.WAITING);
+    assertThat(history.runs()).as("void").anyMatch(run -> run.answer() == Answer.NACK);
+    return history;
+  }
+
+  static Stored stored(ReceivedEvent event) {
+    return stored(event.getPartition(), event.getOffset(), event);
+  }
+
+  private static Stored stored(int partition, long offset, ReceivedEvent content) {
+    return new Stored(
+        partition,
+        offset,
+        content.getEvent().getKey().toStringUtf8(),
+        content.getEvent().getValue().toStringUtf8());
+  }
+
+  private static DeadLetter deadLetter(ReceivedEvent copy) {
+    Stored original = stored(header(copy, "partition"), header(copy, "offset"), copy);
+    return new DeadLetter(original, header(copy, "delivery.count"));
+  }
+
+  private static int header(ReceivedEvent copy, String name) {
+    return copy.getEvent().getHeadersList().stream()
+        .filter(header -> header.getKey().equals("__dlq.errors." + name))
+        .map(header -> Integer.valueOf(header.getValue().toStringUtf8()))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** Deletes the group and the topics. */
+  public void delete() {
+    Await.until(
+        "the killed workers are no members",
+        SETTLE_MAX,
+        () -> client.admin().describeGroup(jobs.group).members().isEmpty());
+    client.admin().deleteGroup(jobs.group);
+    client.admin().deleteTopics(List.of(jobs.topic, jobs.deadLetterTopic));
+  }
+
+  @Override
+  public void close() {
+    writer.close();
+    clients().forEach(Client::close);
+    client.close();
+  }
+}

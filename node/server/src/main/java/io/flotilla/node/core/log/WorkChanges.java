@@ -82,7 +82,7 @@ public final class WorkChanges {
   /** Applying the command takes about as long as applying a batch of this many bytes. */
   public static long cost(OffsetCommand command) {
     WorkCommand work = command.getWork();
-    long rows = work.getFoundCount() + work.getFailedCount() + work.getRemovedCount();
+    long rows = (long) work.getFoundCount() + work.getFailedCount() + work.getRemovedCount();
     long found = work.getFoundList().stream().mapToLong(OffsetRange::getCount).sum();
     return command.hasResolve() ? RESOLVED_MAX * 128L : rows * 32 + found;
   }

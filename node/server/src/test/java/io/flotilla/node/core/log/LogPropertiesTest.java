@@ -83,7 +83,7 @@ class LogPropertiesTest {
 
   /** A claim, whose version is known, and a dispatcher's command that may not fit. */
   private static RaftGroupCommand randomWork(Random random, int entry, long timeMs) {
-    long first = entry / 2 + random.nextInt(3);
+    long first = entry / 2L + random.nextInt(3);
     WorkCommand.Builder work =
         WorkCommand.newBuilder()
             .setVersion((entry + 1L) << 20)

@@ -125,6 +125,7 @@ class FeatureLevelTest {
                     "PartitionCommand.import_scheduled",
                     "PartitionCommand.import_batches",
                     "PartitionCommand.import_offsets",
+                    "PartitionCommand.import_work",
                     "OffsetState.no_offset",
                     "OffsetState.work",
                     "OffsetState.kafka"),

@@ -10,6 +10,10 @@ import io.flotilla.proto.state.v1.Lease;
 final class RetryRules {
   private static final int DEAD_LETTER_BACKOFF_MS_MIN = 1_000;
   private static final int DEAD_LETTER_BACKOFF_MS_MAX = 60_000;
+
+  /** A worker's lease time may be too short for a copy, which would then be repeated for ever. */
+  private static final int DEAD_LETTER_LEASE_MS_MIN = 30_000;
+
   private static final int JITTER_PER_MILLE_MAX = 100;
 
   private RetryRules() {}
@@ -26,7 +30,8 @@ final class RetryRules {
     long random =
         Hashing.murmur3_32_fixed().hashLong(lease.getOffset() ^ lease.getNumber()).padToLong();
     return lease
-        .setDurationMs(policy.getLeaseMs())
+        .setDurationMs(
+            Math.max(policy.getLeaseMs(), lease.getDeadLetter() ? DEAD_LETTER_LEASE_MS_MIN : 0))
         .setBackoffMs((int) (backoff + backoff * (random % (JITTER_PER_MILLE_MAX + 1)) / 1_000))
         .setLastAttempt(before.getFailures() + 1 >= policy.getMaxAttempts())
         .setHasDeadLetterTopic(policy.getHasDeadLetterTopic());

@@ -13,7 +13,9 @@ import io.flotilla.proto.internal.v1.LeaseEventsRequest;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.JoinWork;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
@@ -30,12 +32,18 @@ final class ServedWorker implements WorkerWindow.Output {
 
   private static final long PENDING_BYTES = 400;
 
+  /** Likewise of an id in the join, and of a partition that it names. Any may be made up. */
+  private static final long NAMED_ID_BYTES = 100;
+
+  private static final long NAMED_PARTITION_BYTES = 800;
+
   final JoinWork join;
   final WorkerWindow window;
   final LeaderLinks links;
   final DeadLetters deadLetters;
   private final WorkResponses responses;
   private final Runnable onChange;
+  private final long joinBytes;
 
   /** The callbacks are those of {@link LeaderLinks}. */
   ServedWorker(
@@ -52,13 +60,18 @@ final class ServedWorker implements WorkerWindow.Output {
     this.window = new WorkerWindow(Math.max(1, join.getConcurrency()), join.getResumeCount(), this);
     this.links = new LeaderLinks(node, join, window, context, serial, onChange, onCutOff);
     this.deadLetters = new DeadLetters(node, join, context, serial);
-    for (String id : join.getInProgressList()) {
-      window.resume(requireNonNull(AckId.parse(id)), LeaderLinks.nowMs());
+    Set<Long> partitions = new HashSet<>();
+    for (String text : join.getInProgressList()) {
+      AckId id = requireNonNull(AckId.parse(text));
+      window.resume(id, LeaderLinks.nowMs());
+      partitions.add(id.partitionId());
     }
+    this.joinBytes =
+        join.getInProgressCount() * NAMED_ID_BYTES + partitions.size() * NAMED_PARTITION_BYTES;
   }
 
   long heldBytes() {
-    return window.held() * HELD_BYTES + window.pending() * PENDING_BYTES;
+    return joinBytes + window.held() * HELD_BYTES + window.pending() * PENDING_BYTES;
   }
 
   /** Takes the worker's answer to some events. */

@@ -72,10 +72,12 @@ public final class StubWorker implements AutoCloseable {
   }
 
   public void awaitExpired(LeasedEvent event) {
-    until(
-        () ->
-            responses.seen().stream()
-                .anyMatch(one -> one.getExpired().getAckIdsList().contains(event.getAckId())));
+    until(() -> hasExpired(event));
+  }
+
+  public boolean hasExpired(LeasedEvent event) {
+    return responses.seen().stream()
+        .anyMatch(one -> one.getExpired().getAckIdsList().contains(event.getAckId()));
   }
 
   /** The answers return the reason of their result. */

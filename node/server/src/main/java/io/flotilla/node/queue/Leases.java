@@ -6,6 +6,7 @@ import io.flotilla.proto.internal.v1.LeaseId;
 import io.flotilla.proto.state.v1.Attempts;
 import io.flotilla.proto.state.v1.Lease;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -60,6 +61,15 @@ final class Leases {
         .setKey(lease.getKey())
         .setExclusive(lease.getExclusive())
         .build();
+  }
+
+  /** When the time of each lease has started. */
+  Map<Lease, Long> startedMs() {
+    Map<Lease, Long> started = new HashMap<>();
+    byOffset
+        .values()
+        .forEach(one -> started.put(one.lease(), one.endMs() - one.lease().getDurationMs()));
+    return started;
   }
 
   /** Starts a lease's time. */

@@ -61,6 +61,7 @@ public final class WorkDispatcher {
   private final Set<Worker> takers = new LinkedHashSet<>();
 
   private @Nullable OffsetState row; // null before the first step
+  private Map<Lease, Long> startedBeforeMs = Map.of(); // until the first step
   private @Nullable WorkStep inFlight;
   private int answered; // of the first request
   private boolean attaches; // in this step
@@ -75,6 +76,16 @@ public final class WorkDispatcher {
     this.leases = new Leases(ready, log.recoveries());
     this.scanner = new Scanner(log, events, keys, ready, leases);
     this.grants = new Grants(partition, events, keys, ready, leases, offers);
+  }
+
+  /** When the time of each lease has started, on the monotonic clock. */
+  public Map<Lease, Long> leasesStartedMs() {
+    return leases.startedMs();
+  }
+
+  /** Takes these times from a discarded dispatcher of this node, before the first step. */
+  public void continueLeases(Map<Lease, Long> startedMs) {
+    startedBeforeMs = startedMs;
   }
 
   /**
@@ -170,11 +181,12 @@ public final class WorkDispatcher {
       if (lease.getGeneration() == step.row.getGeneration()
           && keys.add(lease.getOffset(), lease.getKey())) {
         ready.addLeased(lease);
-        leases.start(lease, step.nowMs);
+        leases.start(lease, startedBeforeMs.getOrDefault(lease, step.nowMs));
       } else {
         step.released(lease.getOffset());
       }
     }
+    startedBeforeMs = Map.of();
   }
 
   private int wantedEvents() {
@@ -321,9 +333,14 @@ public final class WorkDispatcher {
     return scanner.cursor() >= seenEnd ? scanner.cursor() : -1;
   }
 
+  /** Whether a worker is attached, or is about to be. */
+  public boolean hasWorkers() {
+    return !requests.isEmpty() || !byMember.isEmpty();
+  }
+
   /** Whether it can be discarded, since it has no workers and no leases. */
   public boolean isIdle() {
-    return inFlight == null && requests.isEmpty() && byMember.isEmpty() && leases.size() == 0;
+    return inFlight == null && !hasWorkers() && leases.size() == 0;
   }
 
   /** Tells all workers that their attachments have ended. It must not be used afterwards. */

@@ -72,6 +72,11 @@ public final class WorkerWindow {
     this.output = output;
   }
 
+  /** The membership is a new one, so its resumes count from 1. Call it before any attachment. */
+  public void newMember() {
+    epoch = 0;
+  }
+
   /** The events that have no answer. */
   public int held() {
     return held;

@@ -26,6 +26,9 @@ public final class Dispatchers {
   /** Keys may take the heap divided by this, and so may decoded batches. */
   private static final int HEAP_SHARE = 20;
 
+  /** No stream pays for a dispatcher without workers, and its leases may last for a day. */
+  private static final int UNATTENDED_MAX = 256;
+
   private record Key(Partition partition, String group) {}
 
   final WorkContext node;
@@ -33,6 +36,7 @@ public final class Dispatchers {
   final Budget budget;
   final Slots keyBytes = new Slots(Runtime.getRuntime().maxMemory() / HEAP_SHARE);
   final Slots eventBytes = new Slots(Runtime.getRuntime().maxMemory() / HEAP_SHARE);
+  final Slots unattended = new Slots(UNATTENDED_MAX);
   private final LeaderOffsetCalls offsets;
   private final Map<Key, RunningDispatcher> running = new ConcurrentHashMap<>();
 
@@ -70,7 +74,7 @@ public final class Dispatchers {
 
   /** Ends the leases and settles the removed events of a group that may have no worker. */
   public void cleanUp(Partition partition, String group, OffsetState row) {
-    if (row.getWork().getLeasedEvents() > 0
+    if ((row.getWork().getLeasedEvents() > 0 && unattended.used() < UNATTENDED_MAX)
         || WorkChanges.hasExpired(row, partition.logStartOffset())) {
       of(partition, group, "").wake();
     }

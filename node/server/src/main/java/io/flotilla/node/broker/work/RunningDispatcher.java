@@ -15,11 +15,13 @@ import io.flotilla.node.queue.WorkDispatcher;
 import io.flotilla.proto.internal.v1.LeaseEventsRequest;
 import io.flotilla.proto.internal.v1.LeaseEventsResponse;
 import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.Lease;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.WorkCommand;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -37,12 +39,14 @@ final class RunningDispatcher {
   private static final Logger LOG = LoggerFactory.getLogger(RunningDispatcher.class);
   private static final long RETRY_MS = 50;
   private static final long MEMBERS_MS = 200;
+  private static final long SUCCESSOR_MS = 1_000;
   private static final long PERMIT_MS = 10_000;
   private static final Duration ASKING_MAX = Duration.ofSeconds(5);
 
   private final Dispatchers all;
   private final Partition partition;
   private final String group;
+  private final String user;
   private final Account account;
   private final Executor serial;
   private final ReplicaLog log;
@@ -55,6 +59,7 @@ final class RunningDispatcher {
   private boolean stepDue;
   private boolean proposing;
   private boolean asking;
+  private boolean unattended; // It has one of the slots for dispatchers without workers.
   private @Nullable FlotillaException ended;
 
   RunningDispatcher(
@@ -62,6 +67,7 @@ final class RunningDispatcher {
     this.all = all;
     this.partition = partition;
     this.group = group;
+    this.user = user;
     this.onEnd = onEnd;
     // It holds nothing in the budget, so there is nothing to disconnect.
     this.account =
@@ -96,6 +102,16 @@ final class RunningDispatcher {
 
   void wake() {
     serial.execute(this::stepSoon);
+  }
+
+  /** The first step waits, so that a failure that lasts causes no busy loop. */
+  private void continueLeases(Map<Lease, Long> startedMs) {
+    serial.execute(
+        () -> {
+          dispatcher.continueLeases(startedMs);
+          long nowMs = LeaderLinks.nowMs();
+          wakeAt(nowMs + SUCCESSOR_MS, nowMs);
+        });
   }
 
   private void loaded() {
@@ -134,15 +150,35 @@ final class RunningDispatcher {
       account.permitted();
     }
     WorkCommand command = dispatcher.step(nowMs, unixMs.getAsLong());
-    askForMembers();
+    boolean stays = mayStay();
+    if (stays) {
+      askForMembers();
+    }
     if (command != null) {
       proposing = true;
       propose(OffsetCommand.newBuilder().setGroup(group).setWork(command).build());
-    } else if (dispatcher.isIdle()) {
-      end(FlotillaException.notLeader("the dispatcher had no workers", null));
+    } else if (!stays) {
+      close(FlotillaException.notLeader("the dispatcher had no workers", null));
     } else {
       wakeAt(dispatcher.wakeMs(), nowMs);
       awaitEvents();
+    }
+  }
+
+  /** Without a slot, its leases stay stored until a worker attaches, or a slot is free. */
+  private boolean mayStay() {
+    if (dispatcher.hasWorkers() || dispatcher.isIdle()) {
+      releaseSlot();
+      return dispatcher.hasWorkers();
+    }
+    unattended = unattended || all.unattended.tryAcquire(user);
+    return unattended;
+  }
+
+  private void releaseSlot() {
+    if (unattended) {
+      unattended = false;
+      all.unattended.release(user);
     }
   }
 
@@ -233,10 +269,19 @@ final class RunningDispatcher {
         });
   }
 
+  /** Each retry or skip ends a dispatcher. Regular ones must not keep a lease from expiring. */
   private void end(Throwable thrown) {
     if (ended != null) {
       return;
     }
+    close(thrown);
+    Map<Lease, Long> startedMs = dispatcher.leasesStartedMs();
+    if (!startedMs.isEmpty() && partition.leads()) {
+      all.of(partition, group, user).continueLeases(startedMs);
+    }
+  }
+
+  private void close(Throwable thrown) {
     FlotillaException why = StatusMapper.rejection(thrown);
     if (why.reason() == ErrorReason.ERROR_REASON_INVALID_ARGUMENT) {
       LOG.warn(
@@ -253,6 +298,7 @@ final class RunningDispatcher {
     }
     dispatcher.close(StatusMapper.toFailure(ended));
     log.close();
+    releaseSlot();
     account.close();
   }
 }

@@ -60,11 +60,13 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
   private final class Membership implements MemberSession.Listener {
     private final JoinWork join;
     private final LeaderLinks links;
+    private final WorkerWindow window;
     private boolean isMember;
 
     Membership(ServedWorker served) {
       this.join = served.join;
       this.links = served.links;
+      this.window = served.window;
     }
 
     void enter(JoinGroup wanted) {
@@ -122,6 +124,7 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
           && why.reason() == ErrorReason.ERROR_REASON_MEMBER_FENCED
           && session != null
           && !session.isFresh()) {
+        window.newMember();
         enter(WorkChecks.asMember(join).toBuilder().clearSessionToken().build());
       } else {
         fail(why);

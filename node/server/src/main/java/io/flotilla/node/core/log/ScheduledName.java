@@ -36,7 +36,7 @@ public record ScheduledName(String id, @Nullable ByteString key) {
     List<Integer> partitions = new ArrayList<>();
     for (int count : counts) {
       Integer partition = Murmur2.partition(routed, count);
-      partitions.remove(partition);
+      partitions.remove(/* element */ partition);
       partitions.add(partition);
     }
     return partitions;

@@ -42,6 +42,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -166,7 +167,11 @@ class OddRestoresTest {
   void aPromotionThatGivesUpOnTheBucketSaysSo() {
     follow();
     bucket.hang(FaultyBucket.ALL);
+    var hasty = target.backup().withDeadlineAfter(3, TimeUnit.SECONDS);
+    var request = PromoteClusterRequest.getDefaultInstance();
 
+    assertThat(rejected(ERROR_REASON_BACKUP_INCOMPLETE, () -> hasty.promoteCluster(request)))
+        .contains("timeout is too short");
     assertThat(promote().getWarningsList()).anyMatch(one -> one.contains("may have newer points"));
   }
 

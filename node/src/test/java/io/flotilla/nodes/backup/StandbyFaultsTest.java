@@ -82,6 +82,11 @@ class StandbyFaultsTest {
       assertThat(refusedPromotion(standby)).contains("topic grown");
       bucket.fail(FaultyBucket.ALL);
       assertThat(refusedPromotion(standby)).contains("topic grown");
+      standby.nodes.stop(1);
+      standby.nodes.begin(1).join();
+      standby.nodes.channel(1).resetConnectBackoff();
+      eventually(() -> standby.restore(id).getObstacle(), why -> why.contains("injected"));
+      assertThat(refusedPromotion(standby)).contains("topic grown");
       bucket.heal();
       assertThat(standby.topic("grown").getSettings().getRetentionMs()).isEqualTo(-1);
 

@@ -3,6 +3,7 @@ package io.flotilla.nodes.backup;
 import static io.flotilla.nodes.backup.BackedCluster.eventually;
 import static io.flotilla.nodes.backup.BackedCluster.files;
 import static io.flotilla.nodes.backup.BackedCluster.rejected;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_NO_BACKUP;
@@ -17,8 +18,10 @@ import io.flotilla.proto.v1.AcceptBackupRequest;
 import io.flotilla.proto.v1.AcceptBackupResponse;
 import io.flotilla.proto.v1.Backup;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.flotilla.proto.v1.PromoteClusterRequest;
 import io.flotilla.proto.v1.RestoreClusterRequest;
 import io.flotilla.proto.v1.RestoreTopicRequest;
+import io.flotilla.proto.v1.StartBackupRequest;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -89,6 +92,11 @@ class SuccessorsTest {
     original.publish("orders", "shared");
     original.now();
     String id = original.status().getClusterId();
+    stopAndCopy(original);
+    return id;
+  }
+
+  private void stopAndCopy(BackedCluster original) throws IOException {
     original.nodes.stop(1);
     Path disk = dir.resolve("original");
     try (Stream<Path> paths = Files.walk(disk)) {
@@ -96,7 +104,6 @@ class SuccessorsTest {
         Files.copy(path, dir.resolve("copy").resolve(disk.relativize(path)));
       }
     }
-    return id;
   }
 
   @Test
@@ -143,6 +150,72 @@ class SuccessorsTest {
       original.stop();
       target.restore(BackedCluster.clusterAt(url));
       assertThat(target.values("orders")).containsExactly("0=shared", "1=of the original");
+    }
+  }
+
+  /** The standby follows a copy. Then the original writes points with lower numbers. */
+  private String followACopy(BackedCluster original, BackedCluster standby) throws Exception {
+    Path url = dir.resolve("bucket");
+    original.start(url, WEEK);
+    original.create("orders");
+    original.publish("orders", "shared");
+    original.backup().startBackup(StartBackupRequest.newBuilder().setIntervalMs(3_600_000).build());
+    original.now();
+    String id = standby.restore(BackedCluster.clusterAt(url).setFollow(true)).getId();
+    stopAndCopy(original);
+    List<Path> shared = files(url, "0");
+    long began;
+    try (BackedCluster copy = cluster("copy")) {
+      copy.publish("orders", "of the copy");
+      for (int i = 0; i < 8; i++) {
+        copy.commit("staging", "orders", i % 2);
+        copy.now();
+      }
+      began = copy.now().getBeganUnixMs();
+    }
+    eventually(() -> standby.restore(id).getReachedUnixMs(), reached -> reached >= began);
+    // An original that had kept running would not have seen these.
+    List<Path> ofCopy = new ArrayList<>(files(url, "0"));
+    ofCopy.removeAll(shared);
+    for (Path object : ofCopy) {
+      Files.move(object, Path.of(object + "-away"));
+    }
+    original.nodes.begin(1).join();
+    original.nodes.channel(1).resetConnectBackoff();
+    eventually(() -> original.values("orders"), values -> values.size() == 1);
+    original.publish("orders", "of the original", "later");
+    original.now();
+    for (Path object : ofCopy) {
+      Files.move(Path.of(object + "-away"), object);
+    }
+    return id;
+  }
+
+  private static String refusedPromotion(BackedCluster standby) {
+    return rejected(
+        ERROR_REASON_BACKUP_INCOMPLETE,
+        () -> standby.backup().promoteCluster(PromoteClusterRequest.getDefaultInstance()));
+  }
+
+  @Test
+  @Tag("campaign")
+  void aStandbyThatHasFollowedACopyIsNotPromotedUntilItHasTheOriginalsEvents() throws Exception {
+    try (BackedCluster original = cluster("original");
+        BackedCluster standby = cluster("standby")) {
+      String id = followACopy(original, standby);
+
+      assertThat(refusedPromotion(standby)).contains("another copy");
+
+      original.backup().acceptBackup(AcceptBackupRequest.getDefaultInstance());
+      long began = original.now().getBeganUnixMs();
+      eventually(() -> standby.restore(id), now -> now.getReachedUnixMs() >= began);
+
+      assertThat(standby.values("orders")).containsExactly("0=shared", "1=of the copy");
+      assertThat(refusedPromotion(standby)).contains("has stopped following");
+      standby.delete("orders");
+      eventually(() -> standby.values("orders"), values -> values.size() == 3);
+      standby.backup().promoteCluster(PromoteClusterRequest.getDefaultInstance());
+      assertThat(standby.values("orders")).isEqualTo(original.values("orders"));
     }
   }
 

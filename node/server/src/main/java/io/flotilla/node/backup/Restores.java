@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import com.google.common.collect.Iterables;
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.PointName;
+import io.flotilla.node.backup.format.Waiting;
 import io.flotilla.node.backup.restore.RestoreContext;
 import io.flotilla.node.backup.restore.RestorePlan;
 import io.flotilla.node.backup.restore.Restorer;
@@ -17,6 +18,7 @@ import io.flotilla.proto.state.v1.AlterRestore;
 import io.flotilla.proto.state.v1.CreateTopic;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
+import io.flotilla.proto.state.v1.PointWriters;
 import io.flotilla.proto.state.v1.RestoreJob;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
@@ -41,6 +43,9 @@ public final class Restores {
 
   /** A promotion waits this long for a standby that imports nothing, and for the bucket. */
   private static final Duration STALL_MAX = Duration.ofSeconds(5);
+
+  /** It lists all points of the source for this long at most. */
+  private static final Duration LISTING_MAX = Duration.ofSeconds(30);
 
   private static final Duration POLL = Duration.ofMillis(20);
 
@@ -246,7 +251,9 @@ public final class Restores {
     boolean behind = now.checkedUnixMs() < askedMs;
     RunningRestore one = running.get(number);
     lacks.addAll(one == null ? List.of() : one.restorer.lacks());
-    if (behind && lacks.isEmpty() && (!inTime || BackupNode.await(bucketAnswers))) {
+    if (behind && lacks.isEmpty() && !inTime && !bucketAnswers.getNow(false)) {
+      lacks.add("the timeout is too short to learn whether the bucket has newer points");
+    } else if (behind && lacks.isEmpty() && BackupNode.await(bucketAnswers)) {
       lacks.add(
           "the bucket's newest point is not imported yet"
               + (now.obstacle().isEmpty() ? "" : ": " + now.obstacle()));
@@ -258,6 +265,21 @@ public final class Restores {
       lacks.add("the committed offsets of the last whole point are not imported");
     }
     lacks.addAll(lacks(node.image().restoringTopics(number)));
+    RestoreJob.Builder end = RestoreJob.newBuilder().setEnded(true);
+    if (!behind) {
+      long leftMs =
+          Math.min(LISTING_MAX.toMillis(), max.toMillis() - (node.time().unixMs() - askedMs));
+      try {
+        lacks.addAll(
+            Waiting.result(
+                CompletableFuture.supplyAsync(() -> forks(now.job()), context.readers()),
+                Duration.ofMillis(Math.max(0, leftMs)),
+                ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE,
+                "the listing of its points"));
+      } catch (FlotillaException why) {
+        end.addWarnings("the source may have points of another copy: " + why.getMessage());
+      }
+    }
     if (!lacks.isEmpty() && !partial) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE,
@@ -265,10 +287,7 @@ public final class Restores {
               + (lacks.size() > 1 ? ", and " + (lacks.size() - 1) + " more" : "")
               + ". Accept that with --partial");
     }
-    RestoreJob.Builder end =
-        RestoreJob.newBuilder()
-            .setEnded(true)
-            .addAllGaps(Iterables.limit(lacks, MetadataLimits.RESTORE_NOTES_MAX));
+    end.addAllGaps(Iterables.limit(lacks, MetadataLimits.RESTORE_NOTES_MAX));
     if (behind) {
       end.addWarnings(
           "the source may have newer points: "
@@ -276,6 +295,26 @@ public final class Restores {
     }
     target.alter(AlterRestore.newBuilder().setNumber(number).setJob(end).build());
     return status(number);
+  }
+
+  /**
+   * A standby lists only later points. If it has followed a copy of its source, the original's new
+   * points may have lower numbers.
+   */
+  private List<String> forks(RestoreJob job) {
+    PointName own = PointName.of(job.getPoint());
+    BackupFolder folder = folder(job);
+    PointWriters history = folder.point(own).getWriters();
+    List<String> found = new ArrayList<>();
+    folder.points(
+        history.getCheckedFrom(),
+        (point, modified) -> {
+          if (point.number() <= own.number() && !point.belongsTo(history)) {
+            found.add("point " + point + " is of another copy of the source, and is not imported");
+          }
+          return point.number() <= own.number() && found.isEmpty();
+        });
+    return found;
   }
 
   /** If it does, a standby that is behind could still get the events. */

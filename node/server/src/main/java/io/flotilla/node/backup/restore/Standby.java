@@ -53,7 +53,6 @@ final class Standby {
   private long skippedNumber;
   private volatile long checkedUnixMs;
   private volatile Map<Long, Integer> checkedRecoveries = Map.of();
-  private volatile @Nullable FlotillaException lastImportsProblem;
 
   Standby(Restorer restorer, BackupFolder folder, RestoreTarget target, RestoreContext context) {
     this.restorer = restorer;
@@ -69,9 +68,9 @@ final class Standby {
   /** What it is known to lack of the points that it has read, in words. Any thread may call it. */
   List<String> lacks() {
     List<String> lacks = new ArrayList<>();
-    FlotillaException why = lastImportsProblem;
-    if (why != null) {
-      lacks.add(String.valueOf(why.getMessage()));
+    String lack = restorer.job().getLack();
+    if (!lack.isEmpty()) {
+      lacks.add(lack);
     }
     if (!checkedRecoveries.entrySet().containsAll(restorer.recoveries().entrySet())) {
       lacks.add("what a forced recovery may have lost is not imported again yet");
@@ -95,7 +94,7 @@ final class Standby {
       problem = null;
       importPoint(job, point);
       checkedRecoveries = problem == null && name.whole() ? recovered : checkedRecoveries;
-      lastImportsProblem = problem;
+      recordLack(job);
       imported = true;
     }
     long asked = context.time().unixMs();
@@ -111,6 +110,14 @@ final class Standby {
     checkedUnixMs = asked;
     long intervalMs = point == null ? PAUSE_MS_MAX : point.point().getIntervalMs();
     return Duration.ofMillis(Math.max(50, Math.min(PAUSE_MS_MAX, intervalMs / 2)));
+  }
+
+  /** The next leader may have to decide on a promotion without the bucket. */
+  private void recordLack(RestoreJob job) {
+    String lack = problem == null ? "" : String.valueOf(problem.getMessage());
+    if (!lack.equals(job.getLack())) {
+      target.alter(restorer.change().setJob(RestoreJob.newBuilder().setLack(lack)).build());
+    }
   }
 
   /** An operator may delete a topic here at any time, also during an import. */

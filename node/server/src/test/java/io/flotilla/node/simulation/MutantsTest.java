@@ -85,11 +85,12 @@ class MutantsTest {
         Mutants::compactionTakesTheLast, Invariant.O3, Invariant.R1, Invariant.R3, Invariant.R4);
   }
 
+  /** This simulation writes no rows to QUEUES. LogStagingTest shows that they are copied. */
   @ParameterizedTest
   @EnumSource(
       value = Table.class,
       mode = EnumSource.Mode.EXCLUDE,
-      names = {"RAFT", "PLACES"})
+      names = {"RAFT", "PLACES", "QUEUES"})
   void rebuildingWithoutATableIsDetected(Table table) {
     isFoundOut(() -> Mutants.snapshotForgets(table), Invariant.O7);
   }

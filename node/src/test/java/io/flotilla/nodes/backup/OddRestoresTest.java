@@ -5,6 +5,7 @@ import static io.flotilla.nodes.backup.BackedCluster.files;
 import static io.flotilla.nodes.backup.BackedCluster.rejected;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_BACKUP_DAMAGED;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION;
 import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_DONE;
 import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_FAILED;
@@ -127,6 +128,49 @@ class OddRestoresTest {
     source.now();
     assertThat(source.restore(orders).getState()).isEqualTo(RESTORE_STATE_DONE);
     assertThat(source.values("orders")).containsExactly("0=a");
+  }
+
+  /** Ctrl-C has ended the first command, and not its restore. */
+  @Test
+  void aRestoreOfTheNewestPointIsNotTakenForARepetitionOfAnEarlierOne() {
+    var earlier = BackedCluster.clusterAt(url);
+    earlier.getSourceBuilder().setPoint(source.now().getName());
+    source.publish("orders", "b");
+    source.now();
+    bucket.hang(OddRestoresTest::readsEvents);
+    String id = target.backup().restoreCluster(earlier.build()).getRestore().getId();
+    var newest = BackedCluster.clusterAt(url).build();
+
+    try {
+      assertThat(
+              rejected(ERROR_REASON_INVALID_ARGUMENT, () -> target.backup().restoreCluster(newest)))
+          .contains("operation cancel " + id);
+    } finally {
+      bucket.heal();
+      target.until(id);
+    }
+  }
+
+  /** The round has read the topic before its import, and reads the metadata after it. */
+  @Test
+  void aPointDoesNotCountATopicAsCompleteThatWasRestoredDuringItsRound() {
+    source.backup().startBackup(StartBackupRequest.newBuilder().setIntervalMs(HOUR_MS).build());
+    source.now();
+    source.publish("orders", "b");
+    bucket.hang((kind, name) -> kind == Kind.PUT && name.contains("/m-"));
+    var round = CompletableFuture.supplyAsync(source::now);
+    eventually(bucket::waiting, uploads -> uploads > 0);
+    source.restore(RestoreTopicRequest.newBuilder().setTopic("orders").setNewName("copy"));
+    bucket.heal();
+    var copy = RestoreTopicRequest.newBuilder().setTopic("copy");
+    copy.getSourceBuilder().setUrl(url.toString()).setPoint(round.join().getName());
+
+    assertThat(rejected(ERROR_REASON_BACKUP_INCOMPLETE, () -> target.restore(copy)))
+        .contains("copy was itself being restored");
+
+    copy.getSourceBuilder().setPoint(source.now().getName());
+    target.restore(copy);
+    assertThat(target.values("copy")).startsWith("0=a");
   }
 
   @Test

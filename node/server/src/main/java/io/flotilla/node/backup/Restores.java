@@ -155,20 +155,20 @@ public final class Restores {
    *     one
    */
   public RestoreStatus begin(RestorePlan plan, boolean anyPoint, boolean validateOnly) {
-    RestoreJob job = plan.job();
+    RestoreJob job = plan.job().toBuilder().setTimed(!anyPoint).build();
     RestoreJob same =
         active()
             .filter(other -> identity(other).equals(identity(job)))
-            .filter(
-                other -> anyPoint || job.getPartial() || other.getPoint().equals(job.getPoint()))
+            .filter(other -> meansPointOf(job, other))
             .findAny()
             .orElse(null);
     if (same != null && !validateOnly) {
-      target.alter(
-          AlterRestore.newBuilder()
-              .setNumber(same.getNumber())
-              .setJob(RestoreJob.newBuilder().setPartial(job.getPartial()))
-              .build());
+      RestoreJob.Builder change = RestoreJob.newBuilder().setPartial(job.getPartial());
+      if (!job.getFollow() && !same.getPoint().equals(job.getPoint())) {
+        change.addWarnings(
+            "a repeated command has found another point. This restore keeps its first one");
+      }
+      target.alter(AlterRestore.newBuilder().setNumber(same.getNumber()).setJob(change).build());
       Optional.ofNullable(running.get(same.getNumber())).ifPresent(RunningRestore::retry);
       return status(same.getNumber());
     }
@@ -195,6 +195,13 @@ public final class Restores {
     var command =
         MetadataCommand.newBuilder().setAlterRestore(AlterRestore.newBuilder().setJob(job));
     return status(node.commit(command).getRestore());
+  }
+
+  /** The newest point changes between two requests, and so does that of a relative time. */
+  private static boolean meansPointOf(RestoreJob request, RestoreJob other) {
+    boolean alike = request.getFollow() || request.getTimed() == other.getTimed();
+    return other.getPoint().equals(request.getPoint())
+        || (alike && (!request.getTimed() || request.getPartial()));
   }
 
   private static List<Object> identity(RestoreJob job) {

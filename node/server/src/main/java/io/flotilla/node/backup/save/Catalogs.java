@@ -7,7 +7,6 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.proto.state.v1.Catalog;
 import io.flotilla.proto.state.v1.CatalogTopic;
-import io.flotilla.proto.state.v1.Restoring;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,11 +19,17 @@ public record Catalogs(StoredTopicSettings defaults, int batchBytesMax) {
   private static final int DELETED_MAX = 10_000;
 
   /**
+   * @param began the metadata at the start of the round
    * @param before the catalog of the previous point
    * @param previous that point; null if there is none
    * @param oldestNumber deleted topics are forgotten when their last point is below this number
    */
-  Catalog of(MetadataImage image, Catalog before, @Nullable PointName previous, long oldestNumber) {
+  Catalog of(
+      MetadataImage image,
+      MetadataImage began,
+      Catalog before,
+      @Nullable PointName previous,
+      long oldestNumber) {
     Catalog.Builder catalog =
         Catalog.newBuilder()
             .setDefaults(defaults)
@@ -33,7 +38,10 @@ public record Catalogs(StoredTopicSettings defaults, int batchBytesMax) {
             .addAllAccess(image.access().rows().values());
     image.topics().values().stream()
         .filter(TopicInfo::isBackedUp)
-        .forEach(topic -> catalog.addTopics(saved(topic, image)));
+        .forEach(
+            topic ->
+                catalog.addTopics(
+                    saved(topic, image).setIncomplete(isIncomplete(topic, image, began))));
     TopicInfo hidden = image.hiddenTopic();
     if (hidden != null) {
       catalog.setCoordinators(saved(hidden, image));
@@ -58,8 +66,19 @@ public record Catalogs(StoredTopicSettings defaults, int batchBytesMax) {
     return catalog.addAllDeletedTopics(deleted.subList(first, deleted.size())).build();
   }
 
-  private static CatalogTopic saved(TopicInfo topic, MetadataImage image) {
-    Restoring restoring = topic.restoring();
+  /** A round reads the manifests first. They lack what a restore has imported since. */
+  private static boolean isIncomplete(TopicInfo topic, MetadataImage image, MetadataImage began) {
+    TopicInfo earlier = began.topic(topic.topicId());
+    if (earlier != null) {
+      return earlier.isRestoring() && !earlier.restoring().getReadable();
+    }
+    // A restore that has ended leaves retention paused, unless it was a standby's.
+    return topic.isRestoring()
+        || topic.settings().getRetentionPaused()
+        || image.backup().getPromotedUnixMs() != began.backup().getPromotedUnixMs();
+  }
+
+  private static CatalogTopic.Builder saved(TopicInfo topic, MetadataImage image) {
     return CatalogTopic.newBuilder()
         .setTopicId(topic.topicId())
         .setName(topic.name())
@@ -69,8 +88,6 @@ public record Catalogs(StoredTopicSettings defaults, int batchBytesMax) {
         .setSettings(topic.settings())
         .addAllEarlierPartitionCounts(
             topic.growths().stream().map(TopicInfo.Growth::before).toList())
-        .setOwnRaftGroups(requireNonNull(image.group(topic, 0)).exclusive())
-        .setIncomplete(topic.isRestoring() && !restoring.getReadable())
-        .build();
+        .setOwnRaftGroups(requireNonNull(image.group(topic, 0)).exclusive());
   }
 }

@@ -42,7 +42,7 @@ public final class Rounds {
    *
    * @param point the newest point; null if there is none
    * @param content that point
-   * @param topicIds its topics
+   * @param topicIds its complete topics
    * @param current the Raft groups of which it has all that was acknowledged before the round
    * @param results those of the Raft groups that were asked
    * @param problem why no point was written; null if one was, or none was needed
@@ -104,10 +104,11 @@ public final class Rounds {
       if (!opened) {
         open();
       }
-      MetadataImage asked = ask(results);
+      MetadataImage before = leader.image();
+      MetadataImage asked = ask(before, results);
       asked.groups().values().forEach(one -> groups.put(one.group(), entry(one, asked, results)));
-      if (always || hasChanged(groups)) {
-        write(began, groups, asked.nextGroup());
+      if (always || hasChanged(groups, before)) {
+        write(began, before, groups, asked.nextGroup());
       }
     } catch (FlotillaException why) {
       problem = why;
@@ -123,7 +124,10 @@ public final class Rounds {
         began,
         newest,
         point,
-        catalog.getTopicsList().stream().map(CatalogTopic::getTopicId).collect(Collectors.toSet()),
+        catalog.getTopicsList().stream()
+            .filter(one -> !one.getIncomplete())
+            .map(CatalogTopic::getTopicId)
+            .collect(Collectors.toSet()),
         current,
         List.copyOf(results.values()),
         problem,
@@ -182,8 +186,7 @@ public final class Rounds {
   }
 
   /** Runs both steps. Returns the metadata as of the start of the second one. */
-  private MetadataImage ask(Map<Long, GroupSaved> results) {
-    MetadataImage before = leader.image();
+  private MetadataImage ask(MetadataImage before, Map<Long, GroupSaved> results) {
     RoundStep.Builder step =
         RoundStep.newBuilder()
             .setRun(context.run())
@@ -257,7 +260,7 @@ public final class Rounds {
   }
 
   /** That a Raft group has fallen behind is no reason for a point. That it has caught up is. */
-  private boolean hasChanged(Map<Long, PointGroup> groups) {
+  private boolean hasChanged(Map<Long, PointGroup> groups, MetadataImage began) {
     Set<PointGroup> before = Set.copyOf(point.getGroupsList());
     PointName last = newest;
     return last == null
@@ -268,16 +271,17 @@ public final class Rounds {
             .anyMatch(one -> one.getBehindSinceUnixMs() == 0 && !before.contains(one))
         || (!last.whole()
             && groups.values().stream().allMatch(one -> one.getBehindSinceUnixMs() == 0))
-        || !nextCatalog().equals(catalog);
+        || !nextCatalog(began).equals(catalog);
   }
 
-  private Catalog nextCatalog() {
+  private Catalog nextCatalog(MetadataImage began) {
     PointName first = oldest;
-    return catalogs.of(leader.image(), catalog, newest, first == null ? 0 : first.number());
+    return catalogs.of(leader.image(), began, catalog, newest, first == null ? 0 : first.number());
   }
 
   /** The metadata is read after a commit. Stale metadata would restore a deleted topic as empty. */
-  private void write(long began, Map<Long, PointGroup> groups, long nextRaftGroup) {
+  private void write(
+      long began, MetadataImage before, Map<Long, PointGroup> groups, long nextRaftGroup) {
     long number = Math.max(nextNumber, leader.writers().getCheckedFrom());
     nextNumber = number + 1;
     String parent = newest == null ? "" : newest.toString();
@@ -287,7 +291,7 @@ public final class Rounds {
             .setUploadedPoint(parent)
             .build());
     groups.replaceAll((raftGroup, one) -> isEmpty(one) ? withEmptyCycle(one, number) : one);
-    Catalog now = nextCatalog();
+    Catalog now = nextCatalog(before);
     CatalogId id = point.getCatalog();
     // A catalog that is damaged in the bucket would otherwise spoil all later points.
     if (!now.equals(catalog) || point.getRun() != context.run() || beginsCycle(groups)) {

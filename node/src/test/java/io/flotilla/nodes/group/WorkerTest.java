@@ -100,6 +100,28 @@ class WorkerTest extends ClusterFixture {
   }
 
   @Test
+  void anExceptionWithABrokenMessageIsAFailureLikeAnyOther() {
+    class Broken extends RuntimeException {
+      @Override
+      public String getMessage() {
+        throw new IllegalStateException("no order");
+      }
+    }
+    publish("a1");
+    try (var running =
+        new RunningWorker(
+            client,
+            options.concurrency(1),
+            event -> {
+              if (note(event).equals("a1#1")) {
+                throw new Broken();
+              }
+            })) {
+      soon(() -> assertThat(running.acknowledged).containsExactly("a1"));
+    }
+  }
+
+  @Test
   void closingFinishesWhatHasBegunAndTakesNothingElse() throws Exception {
     publish("a1");
     CountDownLatch finish = new CountDownLatch(1);

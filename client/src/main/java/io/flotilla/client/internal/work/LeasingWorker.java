@@ -184,14 +184,23 @@ public final class LeasingWorker implements Worker {
     try {
       called.handle(event);
       return Answer.ACK;
-    } catch (NackException e) {
-      return Answer.after(e);
-    } catch (Error e) {
-      fail(e);
-      return Answer.after(e);
     } catch (Throwable e) {
-      log(event, e);
-      return Answer.after(e);
+      return failed(event, e);
+    }
+  }
+
+  /** An exception's message is the application's code, too. Its failure must not keep the lease. */
+  private Answer failed(ReceivedEvent event, Throwable thrown) {
+    try {
+      if (thrown instanceof Error error) {
+        fail(error);
+      } else if (!(thrown instanceof NackException)) {
+        log(event, thrown);
+      }
+      return Answer.after(thrown);
+    } catch (RuntimeException | StackOverflowError unreadable) {
+      String reason = thrown.getClass().getSimpleName() + ", whose message has thrown ";
+      return Answer.after(NackException.retry(reason + unreadable.getClass().getSimpleName()));
     }
   }
 

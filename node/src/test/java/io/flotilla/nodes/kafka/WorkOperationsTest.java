@@ -24,6 +24,7 @@ import java.util.Objects;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -137,6 +138,19 @@ class WorkOperationsTest {
       assertThat(run(0, "group describe mail")).contains("has caught up", "1 skipped");
       assertThat(run(0, "group failing mail")).contains("no event of mail is failing");
     }
+  }
+
+  @Test
+  void aKafkaKeyThatIsTooLongForACommandParksOnlyItsEvent() {
+    run(0, "topic create long --partitions 1");
+    try (var producer = cluster.producer()) {
+      var unused = producer.send(new ProducerRecord<>("long", "k".repeat(200_000), "job"));
+      unused = producer.send(new ProducerRecord<>("long", "anna", "job"));
+    }
+
+    assertThat(run(0, "work long --group long --max 2 -- true")).contains("1 event acknowledged");
+
+    assertThat(run(0, "group failing long")).containsPattern("parked +its key has 200000 bytes");
   }
 
   @Test

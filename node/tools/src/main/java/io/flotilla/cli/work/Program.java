@@ -34,6 +34,9 @@ final class Program {
   /** A longer key would exceed the length of an argument. */
   private static final int KEY_BYTES_MAX = 16 << 10;
 
+  /** A variable's length is limited, too. Only Kafka's clients can publish a longer key. */
+  static final int BASE64_KEY_BYTES_MAX = 64 << 10;
+
   private static final long CHECK_MS = 100;
 
   /**

@@ -158,12 +158,26 @@ final class Working implements WorkListener {
     }
     running.incrementAndGet();
     try {
+      requireKeyFits(event);
       judge(event, runCommand(event));
     } catch (InterruptedException leaseExpired) {
       throw NackException.retry("the lease has expired");
     } finally {
       activeNanos = System.nanoTime();
       running.decrementAndGet();
+    }
+  }
+
+  /** Otherwise no command could start, and the event would end every worker that gets it. */
+  private void requireKeyFits(ReceivedEvent event) {
+    byte[] key = event.key();
+    if (key != null && key.length > Program.BASE64_KEY_BYTES_MAX) {
+      String reason =
+          "its key has %d bytes, and a command can get %d"
+              .formatted(key.length, Program.BASE64_KEY_BYTES_MAX);
+      failed.incrementAndGet();
+      terminal.note(event + ": " + reason + "; it is not retried");
+      throw NackException.noRetry(reason);
     }
   }
 

@@ -48,6 +48,11 @@ public final class Slots {
     return true;
   }
 
+  /** Whether the user would get a slot now. */
+  public synchronized boolean mayAcquire(String user) {
+    return fits(user, 1);
+  }
+
   @GuardedBy("this")
   private boolean fits(String user, long count) {
     return used == 0 || held.getOrDefault(user, 0L) + count <= max - used;

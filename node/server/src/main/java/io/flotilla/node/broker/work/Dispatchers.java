@@ -7,6 +7,7 @@ import io.flotilla.node.broker.stream.RequestStream;
 import io.flotilla.node.budget.Budget;
 import io.flotilla.node.coordinator.GroupTime;
 import io.flotilla.node.core.log.WorkChanges;
+import io.flotilla.node.model.Owners;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.proto.internal.v1.LeaseEventsRequest;
 import io.flotilla.proto.internal.v1.LeaseEventsResponse;
@@ -23,9 +24,6 @@ import java.util.concurrent.ConcurrentHashMap;
  * or leases there. Thread-safe.
  */
 public final class Dispatchers {
-  /** Keys may take the heap divided by this, and so may decoded batches. */
-  private static final int HEAP_SHARE = 20;
-
   /** No stream pays for a dispatcher without workers, and its leases may last for a day. */
   private static final int UNATTENDED_MAX = 256;
 
@@ -34,8 +32,7 @@ public final class Dispatchers {
   final WorkContext node;
   final GroupTime time;
   final Budget budget;
-  final Slots keyBytes = new Slots(Runtime.getRuntime().maxMemory() / HEAP_SHARE);
-  final Slots eventBytes = new Slots(Runtime.getRuntime().maxMemory() / HEAP_SHARE);
+  final DispatcherMemory memory = new DispatcherMemory(Runtime.getRuntime().maxMemory());
   final Slots unattended = new Slots(UNATTENDED_MAX);
   private final LeaderOffsetCalls offsets;
   private final Map<Key, RunningDispatcher> running = new ConcurrentHashMap<>();
@@ -74,7 +71,7 @@ public final class Dispatchers {
 
   /** Ends the leases and settles the removed events of a group that may have no worker. */
   public void cleanUp(Partition partition, String group, OffsetState row) {
-    if ((row.getWork().getLeasedEvents() > 0 && unattended.used() < UNATTENDED_MAX)
+    if ((row.getWork().getLeasedEvents() > 0 && unattended.mayAcquire(Owners.name(row.getOwner())))
         || WorkChanges.hasExpired(row, partition.logStartOffset())) {
       of(partition, group, "").wake();
     }

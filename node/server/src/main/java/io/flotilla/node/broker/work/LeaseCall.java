@@ -31,8 +31,8 @@ final class LeaseCall extends StreamCall<LeaseEventsResponse>
     implements RequestStream<LeaseEventsRequest> {
   private static final Duration CLAIM_MAX = Duration.ofSeconds(10);
 
-  /** The estimated heap of an attachment, and of a dispatcher without keys. */
-  private static final long PARTITION_BYTES = 4 << 10;
+  /** The estimated heap of an attachment, and of a dispatcher with few keys. */
+  private static final long PARTITION_BYTES = (4 << 10) + DispatcherMemory.OWN_KEY_BYTES;
 
   /** The worker in one partition and epoch. */
   private final class Attachment implements Consumer<LeaseEventsResponse> {

@@ -9,6 +9,7 @@ import io.flotilla.node.broker.stream.CallThreads.Alarm;
 import io.flotilla.node.broker.stream.SerialExecutor;
 import io.flotilla.node.budget.Account;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Owners;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.Waiter;
 import io.flotilla.node.queue.WorkDispatcher;
@@ -17,6 +18,7 @@ import io.flotilla.proto.internal.v1.LeaseEventsResponse;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.Lease;
 import io.flotilla.proto.state.v1.OffsetCommand;
+import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.WorkCommand;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
@@ -59,7 +61,7 @@ final class RunningDispatcher {
   private boolean stepDue;
   private boolean proposing;
   private boolean asking;
-  private boolean unattended; // It has one of the slots for dispatchers without workers.
+  private @Nullable String slotOwner; // if it has a slot for dispatchers without workers
   private @Nullable FlotillaException ended;
 
   RunningDispatcher(
@@ -171,14 +173,18 @@ final class RunningDispatcher {
       releaseSlot();
       return dispatcher.hasWorkers();
     }
-    unattended = unattended || all.unattended.tryAcquire(user);
-    return unattended;
+    OffsetState row = slotOwner == null ? log.row() : null;
+    if (row != null) { // The stored owner is known also if no worker has started this dispatcher.
+      String owner = Owners.name(row.getOwner());
+      slotOwner = all.unattended.tryAcquire(owner) ? owner : null;
+    }
+    return slotOwner != null;
   }
 
   private void releaseSlot() {
-    if (unattended) {
-      unattended = false;
-      all.unattended.release(user);
+    if (slotOwner != null) {
+      all.unattended.release(slotOwner);
+      slotOwner = null;
     }
   }
 

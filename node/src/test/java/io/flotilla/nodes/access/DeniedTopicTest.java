@@ -107,11 +107,11 @@ class DeniedTopicTest {
 
   @Test
   void aRefusalToAddPartitionsNamesNoWorkGroupThatTheCallerMayNotDescribe() throws Exception {
-    admin.admin().createTopic(NewTopic.of("jobs", 1));
-    var alter = new AccessRule(Operation.OPERATION_ALTER, Resource.RESOURCE_TOPIC, "jobs", false);
+    admin.admin().createTopic(NewTopic.of("plans", 1));
+    var alter = new AccessRule(Operation.OPERATION_ALTER, Resource.RESOURCE_TOPIC, "plans", false);
     TopicChange grow =
-        TopicChange.of("jobs", TopicSettings.NONE).withPartitions(2).withValidateOnly(true);
-    try (Worker worker = admin.worker(WorkOptions.of("secret-plan", "jobs"));
+        TopicChange.of("plans", TopicSettings.NONE).withPartitions(2).withValidateOnly(true);
+    try (Worker worker = admin.worker(WorkOptions.of("secret-plan", "plans"));
         FlotillaClient owner =
             node.client(admin.access().createUser("olga", List.of(), List.of(alter)))) {
       new Thread(() -> worker.run(event -> {})).start();

@@ -243,7 +243,8 @@ class KafkaAdminTest {
 
     var described =
         admin.describeCluster(new DescribeClusterOptions().includeAuthorizedOperations(true));
-    assertThat(described.nodes().get()).hasSize(3);
+    // A node that has just started lists another only after that one's first report.
+    await().untilAsserted(() -> assertThat(admin.describeCluster().nodes().get()).hasSize(3));
     assertThat(described.authorizedOperations().get()).contains(AclOperation.ALTER);
     Config broker = config(new ConfigResource(ConfigResource.Type.BROKER, "2"));
     assertThat(

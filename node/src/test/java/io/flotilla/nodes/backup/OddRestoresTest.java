@@ -234,6 +234,34 @@ class OddRestoresTest {
     assertThat(target.values("orders")).containsExactly("0=a", "1=b");
   }
 
+  /** To the standby, its source only looks idle. */
+  @Test
+  void aStandbyIsNotPromotedWhileTheBackupIsAtAnotherUrl() throws IOException {
+    follow();
+    source.stop();
+    source.start(Files.createTempDirectory(dir, "other"), Duration.ofDays(7));
+    source.publish("orders", "b");
+    source.now();
+
+    assertThat(rejected(ERROR_REASON_BACKUP_INCOMPLETE, OddRestoresTest::promote))
+        .contains("moved to another URL");
+
+    source.stop();
+    source.start(url, Duration.ofDays(7));
+    source.now();
+    promote();
+    assertThat(target.values("orders")).containsExactly("0=a", "1=b");
+  }
+
+  @Test
+  void aRestoreSaysIfItPrefersAnotherClustersBackupToItsOwn() {
+    target.start(url, Duration.ofDays(7));
+    var orders = RestoreTopicRequest.newBuilder().setTopic("orders");
+    orders.getSourceBuilder().setUrl(url.toString());
+
+    assertThat(target.restore(orders).getWarningsList()).anyMatch(one -> one.contains("--from"));
+  }
+
   @Test
   void aTopicThatIsDeletedOnAStandbyDuringItsLastImportIsImportedAgain() {
     source.create("idle");

@@ -159,6 +159,24 @@ class StandbyFaultsTest {
   }
 
   /** Nobody can change it on the standby, and one lost disk would lose events after the switch. */
+  /** The next leader has no catalog from which it could create the topic again. */
+  @Test
+  void aPromotionWithoutTheBucketNoticesATopicThatWasDeletedOnTheStandby() throws Exception {
+    try (FaultyBucket bucket = FaultyBucket.at(Files.createDirectory(dir.resolve("bucket")));
+        BackedCluster source = new BackedCluster(1, dir.resolve("source"));
+        BackedCluster standby = new BackedCluster(1, dir.resolve("standby"))) {
+      source.create("orders");
+      String id = follow(source, standby);
+      bucket.fail(FaultyBucket.ALL);
+      standby.nodes.restart(1);
+      eventually(() -> standby.restore(id).getObstacle(), why -> why.contains("injected"));
+
+      standby.delete("orders");
+
+      assertThat(refusedPromotion(standby)).contains("was deleted here");
+    }
+  }
+
   @Test
   void aStandbyFollowsTheReplicationFactor() throws Exception {
     try (BackedCluster source = new BackedCluster(3, dir.resolve("source"));

@@ -184,6 +184,18 @@ class KafkaRestoreTest {
   }
 
   @Test
+  void aRepeatedRestoreSaysThatItKeepsTheUsersOfTheFirstCommand() {
+    try (FaultyBucket bucket = FaultyBucket.at(url)) {
+      bucket.hang((kind, name) -> kind == FaultyBucket.Kind.GET && name.contains("groups/"));
+      atTarget.admin().backups().restoreCluster(at(beforeLeaving).withUsersAt(beforeLeaving), SOON);
+
+      Restore again = atTarget.admin().backups().restoreCluster(at(beforeLeaving), SOON);
+
+      assertThat(again.warnings()).anyMatch(one -> one.contains("revoked since may work"));
+    }
+  }
+
+  @Test
   void aStandbyFollowsARevocation() throws Exception {
     User guest = source.user("guest", "--subscribe", "orders");
     backUpNow();

@@ -5,6 +5,7 @@ import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.backup.format.PointList;
 import io.flotilla.node.backup.format.PointName;
+import io.flotilla.node.backup.format.Waiting;
 import io.flotilla.node.backup.restore.SavedCluster;
 import io.flotilla.node.bucket.Buckets;
 import io.flotilla.node.core.metadata.MetadataImage;
@@ -18,6 +19,7 @@ import io.flotilla.proto.state.v1.AlterBackup;
 import io.flotilla.proto.state.v1.BackupMarker;
 import io.flotilla.proto.state.v1.BackupState;
 import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.PointWriter;
 import io.flotilla.proto.state.v1.PointWriters;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.security.SecureRandom;
@@ -40,6 +42,7 @@ record BackupChanges(BackupNode node, BackupPeers peers) {
   private static final long INTERVAL_MS_MIN = 100;
   private static final long INTERVAL_MS_MAX = Duration.ofHours(1).toMillis();
   private static final Duration PROBE_MAX = Duration.ofSeconds(10);
+  private static final Duration LEAVE_MAX = Duration.ofSeconds(5);
 
   /** The URL of a request without one. */
   static String url(String given, BackupNode node) {
@@ -59,8 +62,9 @@ record BackupChanges(BackupNode node, BackupPeers peers) {
    *
    * @param keepMs 0 = unchanged, or the default; likewise the interval
    */
-  List<String> start(String givenUrl, long keepMs, long intervalMs) {
+  List<String> start(String givenUrl, long keepMs, long intervalMs, Executor readers) {
     MetadataImage image = node.image();
+    PointWriters writers = MetadataReader.pointWriters(node.store());
     BackupState before = image.backup();
     BackupState wanted =
         BackupState.newBuilder()
@@ -96,6 +100,9 @@ record BackupChanges(BackupNode node, BackupPeers peers) {
       }
       folder.create();
       warnings.addAll(probe(folder));
+      if (!same && before.getClusterId().equals(wanted.getClusterId())) {
+        warnings.add(leave(node.folder(before), writers, readers));
+      }
     }
     node.commit(
         MetadataCommand.newBuilder()
@@ -107,6 +114,27 @@ record BackupChanges(BackupNode node, BackupPeers peers) {
               + " of this disk");
     }
     return warnings;
+  }
+
+  /**
+   * A standby cannot tell an idle source from one that writes elsewhere, so the old folder gets a
+   * note. That may fail, since a broken bucket is a reason to move. Returns a warning.
+   */
+  private static String leave(BackupFolder old, PointWriters writers, Executor readers) {
+    long last =
+        writers.getWritersList().stream().mapToLong(PointWriter::getLastNumber).max().orElse(0);
+    String warning = "a standby of " + old.bucket().url() + " gets no more points: start a new one";
+    try {
+      Waiting.result(
+          CompletableFuture.runAsync(
+              () -> old.put(ObjectNames.move(last), ByteString.EMPTY), readers),
+          LEAVE_MAX,
+          ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE,
+          "the upload");
+      return warning;
+    } catch (FlotillaException why) {
+      return warning + ". It could not be told: " + why.getMessage();
+    }
   }
 
   private static long setting(

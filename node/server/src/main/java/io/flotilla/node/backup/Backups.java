@@ -179,7 +179,7 @@ public final class Backups implements AutoCloseable {
 
   /** Starts the backup or changes its settings, on the metadata leader. Returns warnings. */
   public CompletableFuture<List<String>> start(String url, long keepMs, long intervalMs) {
-    return blocking(() -> changes.start(url, keepMs, intervalMs));
+    return blocking(() -> changes.start(url, keepMs, intervalMs, threads.readers));
   }
 
   /** Accepts foreign points, on the metadata leader. */

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.common.collect.Iterables;
 import io.flotilla.node.backup.format.BackupFolder;
+import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.backup.format.PointName;
 import io.flotilla.node.backup.format.Waiting;
 import io.flotilla.node.backup.restore.RestoreContext;
@@ -168,6 +169,11 @@ public final class Restores {
         change.addWarnings(
             "a repeated command has found another point. This restore keeps its first one");
       }
+      if (!job.getFollow() && !same.getUsersPoint().equals(job.getUsersPoint())) {
+        change.addWarnings(
+            "a repeated command has found another point for users and rules. This restore keeps"
+                + " its first one, so tokens that were revoked since may work");
+      }
       target.alter(AlterRestore.newBuilder().setNumber(same.getNumber()).setJob(change).build());
       Optional.ofNullable(running.get(same.getNumber())).ifPresent(RunningRestore::retry);
       return status(same.getNumber());
@@ -271,7 +277,11 @@ public final class Restores {
         && !PointName.of(now.job().getPoint()).whole()) {
       lacks.add("the committed offsets of the last whole point are not imported");
     }
-    lacks.addAll(lacks(node.image().restoringTopics(number)));
+    List<TopicInfo> topics = node.image().restoringTopics(number);
+    lacks.addAll(lacks(topics));
+    if (lacks.isEmpty() && topics.size() < now.job().getTopicCount()) {
+      lacks.add("a topic of the source was deleted here, or is not created yet");
+    }
     RestoreJob.Builder end = RestoreJob.newBuilder().setEnded(true);
     if (!behind) {
       long leftMs =
@@ -279,7 +289,7 @@ public final class Restores {
       try {
         lacks.addAll(
             Waiting.result(
-                CompletableFuture.supplyAsync(() -> forks(now.job()), context.readers()),
+                CompletableFuture.supplyAsync(() -> pointsElsewhere(now.job()), context.readers()),
                 Duration.ofMillis(Math.max(0, leftMs)),
                 ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE,
                 "the listing of its points"));
@@ -306,13 +316,22 @@ public final class Restores {
 
   /**
    * A standby lists only later points. If it has followed a copy of its source, the original's new
-   * points may have lower numbers.
+   * points may have lower numbers. If the backup has moved, they are at another URL.
    */
-  private List<String> forks(RestoreJob job) {
+  private List<String> pointsElsewhere(RestoreJob job) {
     PointName own = PointName.of(job.getPoint());
     BackupFolder folder = folder(job);
     PointWriters history = folder.point(own).getWriters();
     List<String> found = new ArrayList<>();
+    folder.list(
+        ObjectNames.MOVES,
+        note -> {
+          if (note.name().compareTo(ObjectNames.move(own.number())) >= 0) {
+            found.add(
+                "the source's backup has moved to another URL, whose points are not imported");
+          }
+          return found.isEmpty();
+        });
     folder.points(
         history.getCheckedFrom(),
         (point, modified) -> {

@@ -17,6 +17,7 @@ import java.util.regex.Pattern;
  * cluster
  * points/NUMBER-WRITER-TIME-whole
  * catalogs/NUMBER-RANDOM
+ * moves/NUMBER
  * groups/RAFT_GROUP/NUMBER-RANDOM/m-PART
  * groups/RAFT_GROUP/NUMBER-RANDOM/s-TOPIC_ID-PARTITION-FIRST_OFFSET-RANDOM
  * </pre>
@@ -27,6 +28,7 @@ public final class ObjectNames {
   public static final String POINTS = "points/";
   public static final String CATALOGS = "catalogs/";
   public static final String GROUPS = "groups/";
+  public static final String MOVES = "moves/";
 
   private static final Pattern NUMBERED = Pattern.compile("(\\d{16})-[0-9a-f]{16}(/.*)?");
 
@@ -65,6 +67,11 @@ public final class ObjectNames {
             partition.partition(),
             segment.getFirstOffset(),
             segment.getRandom());
+  }
+
+  /** An empty object. It says that the backup has gone to another URL after this point. */
+  public static String move(long pointNumber) {
+    return MOVES + format("%016d", pointNumber);
   }
 
   /** A temporary object with which the nodes check the bucket. */

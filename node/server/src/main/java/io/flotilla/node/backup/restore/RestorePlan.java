@@ -72,6 +72,7 @@ public record RestorePlan(RestoreJob job, SavedCluster saved, List<CatalogTopic>
         .setPoint(saved.name().toString())
         .setPointBeganUnixMs(saved.point().getBeganUnixMs())
         .setPointRun(saved.point().getRun())
+        .setTopicCount(saved.catalog().getTopicsCount())
         .setWholeBeganUnixMs(saved.name().whole() ? saved.point().getBeganUnixMs() : 0)
         .build();
   }

@@ -260,9 +260,7 @@ public final class BackupApi {
                   .setPartial(request.getPartial())
                   .build();
           Supplier<RestorePlan> plan =
-              () ->
-                  RestorePlan.ofTopic(
-                      wanted, request.getTopic(), sources.choice(request.getSource(), true));
+              () -> sources.plan(wanted, request.getTopic(), request.getSource());
           return atLeader(
               context,
               () ->

@@ -7,11 +7,14 @@ import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.PointList;
 import io.flotilla.node.backup.format.PointName;
 import io.flotilla.node.backup.restore.PointChoice;
+import io.flotilla.node.backup.restore.RestorePlan;
 import io.flotilla.node.backup.restore.SavedCluster;
 import io.flotilla.node.bucket.Bucket;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.Router;
+import io.flotilla.proto.state.v1.BackupState;
 import io.flotilla.proto.state.v1.CatalogTopic;
+import io.flotilla.proto.state.v1.RestoreJob;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.BackupSource;
 import io.flotilla.proto.v1.ClusterBackup;
@@ -37,6 +40,21 @@ record BackupSources(Router router, Backups backups) {
         source.getAtUnixMs(),
         source.getPoint(),
         backups.restoring().readers());
+  }
+
+  /** A URL means another cluster's backup first. That may be older than the operator expects. */
+  RestorePlan plan(RestoreJob wanted, String topic, BackupSource source) {
+    PointChoice choice = choice(source, true);
+    BackupFolder chosen = choice.newest().folder();
+    BackupState own = router.image().backup();
+    RestoreJob.Builder job = wanted.toBuilder();
+    if (source.getClusterId().isEmpty()
+        && chosen.bucket().url().equals(own.getUrl())
+        && !chosen.clusterId().equals(own.getClusterId())) {
+      job.addWarnings(
+          "this is the backup of another cluster. For this cluster's, leave --from out");
+    }
+    return RestorePlan.ofTopic(job.build(), topic, choice);
   }
 
   private BackupFolder folder(BackupSource source, boolean ownToo) {

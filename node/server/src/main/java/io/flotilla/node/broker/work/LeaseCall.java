@@ -147,6 +147,7 @@ final class LeaseCall extends StreamCall<LeaseEventsResponse>
     } else {
       attachment.dispatcher =
           dispatchers.of(partition, request.getAttach().getGroup(), context.user());
+      attachment.dispatcher.chargeTo(context.user());
       attachment.dispatcher.receive(attachment, request);
     }
   }

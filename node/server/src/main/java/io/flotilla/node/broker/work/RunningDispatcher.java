@@ -102,6 +102,14 @@ final class RunningDispatcher {
         });
   }
 
+  /** A dispatcher that the node has started has no user. It ends, and its successor has one. */
+  void chargeTo(String payer) {
+    if (user.isEmpty() && !payer.isEmpty()) {
+      serial.execute(
+          () -> end(FlotillaException.notLeader("the dispatcher had no user", null), payer));
+    }
+  }
+
   void wake() {
     serial.execute(this::stepSoon);
   }
@@ -275,15 +283,19 @@ final class RunningDispatcher {
         });
   }
 
-  /** Each retry or skip ends a dispatcher. Regular ones must not keep a lease from expiring. */
   private void end(Throwable thrown) {
+    end(thrown, user);
+  }
+
+  /** Each retry or skip ends a dispatcher. Regular ones must not keep a lease from expiring. */
+  private void end(Throwable thrown, String nextUser) {
     if (ended != null) {
       return;
     }
     close(thrown);
     Map<Lease, Long> startedMs = dispatcher.leasesStartedMs();
     if (!startedMs.isEmpty() && partition.leads()) {
-      all.of(partition, group, user).continueLeases(startedMs);
+      all.of(partition, group, nextUser).continueLeases(startedMs);
     }
   }
 

@@ -163,6 +163,13 @@ public final class BatchCodec {
     return view(batch, limits, false);
   }
 
+  /** An event of an {@link #outline}, with its headers. Throws for a Kafka record with more. */
+  public static Event withHeaders(List<Event> outline, int index, int headersMax) {
+    return outline instanceof RecordEvents records
+        ? records.withHeaders(index, headersMax)
+        : outline.get(index);
+  }
+
   private static List<Event> view(EventBatch batch, BatchLimits limits, boolean withHeaders) {
     if (!KafkaBatch.isIn(batch)) {
       return new EncodedEvents(checkedPayload(batch, limits), batch.getEventCount());

@@ -28,8 +28,26 @@ final class RecordEvents extends AbstractList<Event> implements RandomAccess {
 
   @Override
   public Event get(int index) {
+    moveTo(index);
+    return event(withHeaders);
+  }
+
+  /** An event with its headers. They are counted before any of them is created. */
+  Event withHeaders(int index, int headersMax) {
+    moveTo(index);
+    if (record.headerCount > headersMax) {
+      throw BadBatchException.tooLarge(
+          "it has " + record.headerCount + " headers, more than " + headersMax);
+    }
+    return event(true);
+  }
+
+  private void moveTo(int index) {
     record.seek(starts[index]);
     var unused = record.next();
+  }
+
+  private Event event(boolean hasHeaders) {
     Event.Builder event = Event.newBuilder().setTimestampUnixMs(record.timestampMs);
     if (record.keyBytes >= 0) {
       event.setKey(record.key());
@@ -37,7 +55,7 @@ final class RecordEvents extends AbstractList<Event> implements RandomAccess {
     if (record.valueBytes >= 0) {
       event.setValue(record.value());
     }
-    if (withHeaders) {
+    if (hasHeaders) {
       record.headers(
           (name, value) -> event.addHeadersBuilder().setKey(name.toStringUtf8()).setValue(value));
     }

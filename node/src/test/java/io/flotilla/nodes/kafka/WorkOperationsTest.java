@@ -11,6 +11,9 @@ import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.WorkOptions;
 import io.flotilla.client.Worker;
 import io.flotilla.node.config.FreePorts;
+import io.flotilla.nodes.work.StubWorker;
+import io.flotilla.proto.v1.JoinWork;
+import io.flotilla.proto.v1.WorkResponse;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -18,6 +21,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -25,6 +29,8 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -151,6 +157,43 @@ class WorkOperationsTest {
     assertThat(run(0, "work long --group long --max 2 -- true")).contains("1 event acknowledged");
 
     assertThat(run(0, "group failing long")).containsPattern("parked +its key has 200000 bytes");
+  }
+
+  @Test
+  void aKafkaRecordWithTooManyHeadersIsParkedAndItsKeyWaits() {
+    run(0, "topic create wide --partitions 1");
+    List<Header> headers = Collections.nCopies(1_001, new RecordHeader("h", new byte[0]));
+    try (var producer = cluster.producer()) {
+      var unused = producer.send(new ProducerRecord<>("wide", 0, "anna", "job", headers));
+      unused = producer.send(new ProducerRecord<>("wide", "anna", "job"));
+      unused = producer.send(new ProducerRecord<>("wide", 0, "ben", "job", headers.subList(0, 9)));
+    }
+
+    try (Worker worker = work("wide", false)) {
+      awaitOpen("wide", 2, 1);
+    }
+
+    assertThat(run(0, "group failing wide")).containsPattern("anna .*parked .*1001 headers");
+  }
+
+  @Test
+  void aBatchThatIsTooLargeForTheCacheIsNotDecodedForEachEvent() {
+    run(0, "topic create packed --partitions 1");
+    try (var producer =
+        cluster.producer(
+            "batch.size", 14_000_000, "linger.ms", 60_000, "compression.type", "zstd")) {
+      for (int i = 0; i < 10_000; i++) {
+        var unused = producer.send(new ProducerRecord<>("packed", "key-" + i, "v".repeat(1_000)));
+      }
+    }
+    var join = JoinWork.newBuilder().setGroup("packed").addTopics("packed").setConcurrency(400);
+
+    try (StubWorker worker = new StubWorker(cluster.nodes.channel(1), join)) {
+      StubWorker.until(() -> worker.events().size() == 400);
+
+      assertThat(worker.responses.seen().stream().filter(WorkResponse::hasDelivery).count())
+          .isLessThan(10);
+    }
   }
 
   @Test

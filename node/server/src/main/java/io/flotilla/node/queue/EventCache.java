@@ -31,6 +31,9 @@ final class EventCache {
   private static final long SPAN_BYTES = 256;
   private static final long PAUSE_MS = 1_000;
 
+  /** A Kafka record can have 500,000 headers, which take over 20 MB as objects. */
+  private static final int HEADERS_MAX = 1_000;
+
   /** A range of offsets, with at most one batch. */
   final class Span {
     private final long end;
@@ -51,12 +54,25 @@ final class EventCache {
 
     /** An event that the range has; null if it cannot be decoded. */
     @Nullable Event event(long offset) {
+      return get(offset, true);
+    }
+
+    /** Likewise, but it may lack its headers. So it has a key also if it has too many. */
+    @Nullable Event outline(long offset) {
+      return get(offset, false);
+    }
+
+    private @Nullable Event get(long offset, boolean withHeaders) {
       try {
         if (events == null && problem.isEmpty()) {
           stepBytes += batch.getBatch().getUncompressedBytes();
-          events = BatchCodec.view(batch.getBatch(), limits);
+          events = BatchCodec.outline(batch.getBatch(), limits);
         }
-        return events == null ? null : events.get(BatchOffsets.indexOf(batch, offset));
+        if (events == null) {
+          return null;
+        }
+        int index = BatchOffsets.indexOf(batch, offset);
+        return withHeaders ? BatchCodec.withHeaders(events, index, HEADERS_MAX) : events.get(index);
       } catch (BadBatchException e) {
         problem = "the event cannot be decoded: " + e.getMessage();
         return null;

@@ -27,6 +27,9 @@ record Grants(
 
   private static final int STEP_BYTES_MAX = 4 << 20;
 
+  /** Headers can be far larger as objects than as bytes, so each counts this much more. */
+  private static final int HEADER_BYTES = 32;
+
   /** Whether a request would get the events that are ready. */
   boolean mayLease() {
     return leases.size() < WorkChanges.LEASES_MAX && !events.isPaused();
@@ -119,7 +122,8 @@ record Grants(
     Lease lease = RetryRules.withPolicy(kind, worker.policy, attempts).build();
     step.leased(lease);
     leases.start(lease, step.nowMs);
-    worker.grantedBytes += event.getSerializedSize();
+    worker.grantedBytes +=
+        event.getSerializedSize() + event.getEvent().getHeadersCount() * HEADER_BYTES;
     step.response(worker)
         .addEvents(
             GrantedEvent.newBuilder()

@@ -136,7 +136,8 @@ final class Scanner {
   /** Visits open events. Returns the offset below which it has visited all. */
   private long walk(long from, long end, LongPredicate goesOn, WorkStep step, Visitor visitor) {
     long at = step.nextOpen(from);
-    while (at < end && !step.isFull() && !isStepFull() && goesOn.test(at)) {
+    // The cache limits what a step decodes. A batch that is decoded is used to its end.
+    while (at < end && !step.isFull() && visited < UNSTORED_MAX && goesOn.test(at)) {
       EventCache.Span span = events.at(at);
       if (span == null) {
         break;
@@ -144,7 +145,7 @@ final class Scanner {
       visited++;
       long present = span.firstFrom(at);
       if (present == at) {
-        Event event = step.work.getUnordered() ? null : span.event(at);
+        Event event = step.work.getUnordered() ? null : span.outline(at);
         visitor.open(at, event == null ? Hashes.NO_KEY : Hashes.key(event));
       } else if (at < step.work.getScannedOffset() && !keys.isHead(at)) {
         step.removed(at);

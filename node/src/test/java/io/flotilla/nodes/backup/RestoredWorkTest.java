@@ -10,10 +10,14 @@ import io.flotilla.node.bucket.FaultyBucket;
 import io.flotilla.nodes.work.StubWorker;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.PartitionOffset;
+import io.flotilla.proto.v1.CommitOffsetsRequest;
+import io.flotilla.proto.v1.CommitResult;
 import io.flotilla.proto.v1.ConsumerGroup;
+import io.flotilla.proto.v1.DeleteGroupRequest;
 import io.flotilla.proto.v1.DescribeGroupRequest;
 import io.flotilla.proto.v1.FailingSelection;
 import io.flotilla.proto.v1.GroupAdminServiceGrpc;
+import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.GroupPartition;
 import io.flotilla.proto.v1.JoinWork;
 import io.flotilla.proto.v1.LeasedEvent;
@@ -188,6 +192,30 @@ class RestoredWorkTest {
     source.restore(RestoreTopicRequest.newBuilder().setTopic("orders"));
 
     assertGoesOn(source);
+  }
+
+  @Test
+  void aConsumerGroupThatHasTakenTheNameKeepsItsKind() {
+    source.start(url, WEEK);
+    workOutOfOrder().close();
+    source.delete("orders");
+    var unused =
+        GroupAdminServiceGrpc.newBlockingStub(source.channel())
+            .deleteGroup(DeleteGroupRequest.newBuilder().setGroup(group).build());
+    assertThat(commit("dead", 1).hasFailure()).isFalse();
+
+    source.restore(RestoreTopicRequest.newBuilder().setTopic("orders"));
+
+    assertThat(describe(source).getWork()).isFalse();
+    assertThat(commit("orders", 2).getCommittedOffset()).isEqualTo(2);
+  }
+
+  private CommitResult commit(String topic, long offset) {
+    var request = CommitOffsetsRequest.newBuilder().setGroup(group);
+    request.addOffsetsBuilder().setTopic(topic).setOffset(offset);
+    return GroupConsumerServiceGrpc.newBlockingStub(source.channel())
+        .commitOffsets(request.build())
+        .getResults(0);
   }
 
   @Test

@@ -243,12 +243,16 @@ final class OffsetImport {
 
   /** The offsets get the group's first generation here, so any member may claim them. */
   private void flush() {
-    Map<String, Long> born = createGroups();
+    Map<String, ConsumerGroupOutcome> groups = createGroups();
     List<PartitionCommand> commands = new ArrayList<>();
     for (Page page : pages) {
       if (page.command().hasImportOffsets()) {
         for (var one : page.command().getImportOffsetsBuilder().getOffsetsBuilderList()) {
-          one.getStateBuilder().setGeneration(requireNonNull(born.get(one.getGroup())));
+          ConsumerGroupOutcome group = requireNonNull(groups.get(one.getGroup()));
+          one.getStateBuilder().setGeneration(group.getBornGeneration());
+          if (!group.getWork()) { // A consumer group has the name now, and keeps its kind.
+            one.getStateBuilder().clearWork();
+          }
         }
       }
       commands.add(page.command().build());
@@ -265,10 +269,10 @@ final class OffsetImport {
     bytes = 0;
   }
 
-  private Map<String, Long> createGroups() {
-    Map<String, Long> born = new HashMap<>();
+  private Map<String, ConsumerGroupOutcome> createGroups() {
+    Map<String, ConsumerGroupOutcome> groups = new HashMap<>();
     if (topics.isEmpty()) {
-      return born;
+      return groups;
     }
     target.createCoordinators();
     List<PartitionCommand> commands = new ArrayList<>();
@@ -285,9 +289,9 @@ final class OffsetImport {
             outcome.getError(),
             "consumer group \"" + name + "\" cannot be restored: " + outcome.getMessage());
       }
-      born.put(name, outcome.getBornGeneration());
+      groups.put(name, outcome);
     }
-    return born;
+    return groups;
   }
 
   private PartitionCommand creation(String name, List<GroupTopic> some) {
@@ -295,7 +299,8 @@ final class OffsetImport {
       throw saved.folder().damaged(ObjectNames.GROUPS, "has a consumer group with an invalid name");
     }
     MetadataImage image = target.image();
-    ImportGroup.Builder command = ImportGroup.newBuilder().addAllTopics(some);
+    ImportGroup.Builder command =
+        ImportGroup.newBuilder().addAllTopics(some).setConverts(image.isStandby());
     ConsumerGroupState group = group(name);
     if (group != null) {
       command.setOwner(group.getOwner());

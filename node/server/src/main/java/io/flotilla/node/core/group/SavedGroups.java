@@ -82,7 +82,7 @@ public final class SavedGroups {
               command.hasKafka() ? row.setKafka(command.getKafka()).setListsAllTopics(true) : row);
       group.addEvent(timeMs, "was restored from a backup");
     }
-    if (command.hasWork() && group.members.isEmpty()) {
+    if (command.hasWork() && (isNew || command.getConverts()) && group.members.isEmpty()) {
       WorkGroups.become(group, command.getWork());
     }
     if (bytes == 0 || memory.mayRestore(group.row().getOwner(), bytes)) {

@@ -151,6 +151,19 @@ class OddRestoresTest {
     }
   }
 
+  @Test
+  void aClusterRestoreSkipsNoWholePointBecauseOfAnUnfinishedTopic() {
+    bucket.hang((kind, name) -> kind == Kind.GET && name.contains("/s-"));
+    var copy = RestoreTopicRequest.newBuilder().setTopic("orders").setNewName("copy");
+    String id = source.backup().restoreTopic(copy.build()).getRestore().getId();
+    eventually(bucket::waiting, reads -> reads > 0);
+    source.now();
+    source.stop();
+    bucket.heal();
+    source.until(id);
+    rejected(ERROR_REASON_BACKUP_INCOMPLETE, () -> target.restore(BackedCluster.clusterAt(url)));
+  }
+
   /** The round has read the topic before its import, and reads the metadata after it. */
   @Test
   void aPointDoesNotCountATopicAsCompleteThatWasRestoredDuringItsRound() {

@@ -120,17 +120,31 @@ public final class PointChoice {
     return new SavedCluster(folder, name, readers);
   }
 
-  /** The point for a restore of all topics. */
-  SavedCluster forCluster(boolean partial) {
+  /**
+   * The point for a restore of all topics. It is never before a whole point that can be read, since
+   * that may have more events of all other topics. A standby imports those later.
+   */
+  SavedCluster forCluster(boolean partial, boolean follow) {
     return complete(
         atMs > 0 ? by(atMs) : all,
         partial,
-        saved ->
-            saved.catalog().getTopicsList().stream()
-                .map(saved::lack)
-                .filter(Objects::nonNull)
-                .findFirst()
-                .orElse(saved.name().whole() ? null : "the consumer groups were behind"));
+        saved -> {
+          PointName name = saved.name();
+          String why =
+              saved.catalog().getTopicsList().stream()
+                  .map(saved::lack)
+                  .filter(Objects::nonNull)
+                  .findFirst()
+                  .orElse(name.whole() ? null : "the consumer groups were behind");
+          if (why != null && name.whole() && !follow) {
+            throw new FlotillaException(
+                ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE,
+                ("the point of %s is not complete: %s. Accept that with --partial, and then restore"
+                        + " that topic again")
+                    .formatted(name.time(), why));
+          }
+          return why;
+        });
   }
 
   /** A topic and its point. */

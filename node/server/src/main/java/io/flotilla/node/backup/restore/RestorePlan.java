@@ -37,7 +37,7 @@ public record RestorePlan(RestoreJob job, SavedCluster saved, List<CatalogTopic>
    * @param usersAtMs the time of the users and rules; 0 = the newest, -1 = leave them out
    */
   public static RestorePlan ofCluster(RestoreJob wanted, long usersAtMs, PointChoice choice) {
-    SavedCluster saved = choice.forCluster(wanted.getPartial());
+    SavedCluster saved = choice.forCluster(wanted.getPartial(), wanted.getFollow());
     RestoreJob.Builder job = wanted.toBuilder();
     SavedCluster users = usersAtMs > 0 ? choice.at(usersAtMs) : choice.newest();
     if (usersAtMs >= 0) {

@@ -158,7 +158,6 @@ class StandbyFaultsTest {
     }
   }
 
-  /** Nobody can change it on the standby, and one lost disk would lose events after the switch. */
   /** The next leader has no catalog from which it could create the topic again. */
   @Test
   void aPromotionWithoutTheBucketNoticesATopicThatWasDeletedOnTheStandby() throws Exception {
@@ -177,6 +176,7 @@ class StandbyFaultsTest {
     }
   }
 
+  /** Nobody can change it on the standby, and one lost disk would lose events after the switch. */
   @Test
   void aStandbyFollowsTheReplicationFactor() throws Exception {
     try (BackedCluster source = new BackedCluster(3, dir.resolve("source"));

@@ -33,6 +33,8 @@ enum Language {
       # With a fixed folder, Go reuses the libraries that an earlier run has compiled.
       export GOMODCACHE=$EXAMPLES/target/modules
       rm -rf $GOMODCACHE
+      # Go's index would still list the files that this snapshot had in an earlier run.
+      export GODEBUG=goindex=0
       {page}
       for program in publish subscribe work; do go build $program.go connection.go; done""",
       "./{program}"),

@@ -140,7 +140,8 @@ final class OffsetLedger {
         next.committedMs = timeMs;
         next.delivered = Math.max(next.delivered, next.offset);
       }
-      case DELETE, ACTION_NOT_SET -> throw new IllegalStateException("not one of these");
+      case DELETE, WORK, RESOLVE, ACTION_NOT_SET ->
+          throw new IllegalStateException("not one of these");
     }
     next.generation = command.getGeneration();
     long answered = outcome.getCommittedOffset().getOffset();

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.WeakHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
@@ -21,7 +22,9 @@ import org.jspecify.annotations.Nullable;
  * The certificate that this side of a connection presents, and its key. They are looked up for each
  * handshake, so both can be replaced without a restart. A handshake first chooses an alias, then
  * requests its certificate and its key. So that the two always match, each pair has its own alias,
- * and the last few pairs are kept. Thread-safe.
+ * and the last few pairs are kept. A handshake asks for one type of key after another. It always
+ * gets the pair of its first request, or a change from RSA to EC between two requests would fail
+ * it. Thread-safe.
  */
 public final class TlsKeys extends X509ExtendedKeyManager {
 
@@ -31,6 +34,9 @@ public final class TlsKeys extends X509ExtendedKeyManager {
 
   @GuardedBy("this")
   private final Map<String, CertifiedKey> byAlias = new HashMap<>();
+
+  @GuardedBy("this")
+  private final Map<Object, String> aliasByConnection = new WeakHashMap<>();
 
   @GuardedBy("this")
   private int newest;
@@ -51,18 +57,26 @@ public final class TlsKeys extends X509ExtendedKeyManager {
     return source.get().chain();
   }
 
-  private synchronized @Nullable String alias(String... types) {
+  private synchronized @Nullable String alias(@Nullable Object connection, String... types) {
+    String alias =
+        connection == null
+            ? newestAlias()
+            : aliasByConnection.computeIfAbsent(connection, first -> newestAlias());
+    String algorithm = chosen(alias).key().getAlgorithm();
+    return Arrays.stream(types).anyMatch(type -> type.startsWith(algorithm)) ? alias : null;
+  }
+
+  private synchronized String newestAlias() {
     CertifiedKey now = source.get();
     if (!now.equals(byAlias.get(Integer.toString(newest)))) {
       byAlias.put(Integer.toString(++newest), now);
       byAlias.remove(Integer.toString(newest - KEPT));
     }
-    boolean fits = Arrays.stream(types).anyMatch(type -> type.startsWith(now.key().getAlgorithm()));
-    return fits ? Integer.toString(newest) : null;
+    return Integer.toString(newest);
   }
 
   private String[] aliases(String type) {
-    return Stream.ofNullable(alias(type)).toArray(String[]::new);
+    return Stream.ofNullable(alias(null, type)).toArray(String[]::new);
   }
 
   private synchronized CertifiedKey chosen(String alias) {
@@ -91,23 +105,23 @@ public final class TlsKeys extends X509ExtendedKeyManager {
 
   @Override
   public @Nullable String chooseClientAlias(String[] types, Principal[] issuers, Socket socket) {
-    return alias(types);
+    return alias(socket, types);
   }
 
   @Override
   public @Nullable String chooseServerAlias(String type, Principal[] issuers, Socket socket) {
-    return alias(type);
+    return alias(socket, type);
   }
 
   @Override
   public @Nullable String chooseEngineClientAlias(
       String[] types, Principal[] issuers, SSLEngine engine) {
-    return alias(types);
+    return alias(engine, types);
   }
 
   @Override
   public @Nullable String chooseEngineServerAlias(
       String type, Principal[] issuers, SSLEngine engine) {
-    return alias(type);
+    return alias(engine, type);
   }
 }

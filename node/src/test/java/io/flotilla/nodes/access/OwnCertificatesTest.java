@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.ca.NodeTls;
 import io.flotilla.certs.Authorities;
+import io.flotilla.certs.CertifiedKey;
 import io.flotilla.certs.NodeTrust;
 import io.flotilla.certs.TlsKeys;
 import io.flotilla.cli.settings.Logins;
@@ -30,8 +31,10 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.AfterAll;
@@ -262,6 +265,22 @@ class OwnCertificatesTest {
         load.awaitProgress();
       }
     }
+  }
+
+  @Test
+  void aHandshakeGetsACertificateThoughTheKeysTypeChangesMeanwhile() throws Exception {
+    Issued rsa = company.issue("RSA", Duration.ofDays(1), "node", NODE);
+    Issued ec = company.issue("node", NODE);
+    var current = new AtomicReference<>(CertifiedKey.parse(rsa.certificate(), rsa.key()));
+    TlsKeys keys = new TlsKeys(current::get);
+    SSLEngine begun = SSLContext.getDefault().createSSLEngine();
+    SSLEngine next = SSLContext.getDefault().createSSLEngine();
+
+    assertThat(keys.chooseEngineServerAlias("EC", null, begun)).isNull();
+    current.set(CertifiedKey.parse(ec.certificate(), ec.key()));
+
+    assertThat(keys.chooseEngineServerAlias("RSA", null, begun)).isNotNull();
+    assertThat(keys.chooseEngineServerAlias("EC", null, next)).isNotNull();
   }
 
   private static Object shownAt(int port) throws Exception {

@@ -60,26 +60,28 @@ final class LeaseCall extends StreamCall<LeaseEventsResponse>
   }
 
   private final Dispatchers dispatchers;
+  private final ReadAhead requests;
   private final Map<Long, Attachment> attachments = new HashMap<>();
 
   LeaseCall(Dispatchers dispatchers, AdmittedStream<LeaseEventsResponse> stream) {
     super(stream);
     this.dispatchers = dispatchers;
+    this.requests = new ReadAhead(transport, charged, serial);
   }
 
   RequestStream<LeaseEventsRequest> begin() {
     register();
-    transport.request(1);
+    serial.execute(requests::ask);
     return this;
   }
 
   @Override
   public void onNext(LeaseEventsRequest request) {
-    serial.execute(
+    requests.handle(
         () -> {
           if (!writer.ended()) {
             take(request);
-            transport.request(1);
+            requests.ask();
           }
         });
   }

@@ -45,11 +45,11 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
 
   private final WorkContext node;
   private final WorkResponses responses;
+  private final ReadAhead requests;
   private @Nullable ServedWorker worker;
   private @Nullable MemberSession session;
   private Alarm timeout = () -> {};
   private boolean hasTopics;
-  private boolean requested;
   private boolean flushDue;
   private boolean leaves;
   private boolean closed;
@@ -136,6 +136,7 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
     super(stream);
     this.node = node;
     this.responses = new WorkResponses(node, context, writer, serial);
+    this.requests = new ReadAhead(transport, charged, serial);
   }
 
   RequestStream<WorkRequest> begin() {
@@ -163,9 +164,8 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
 
   @Override
   public void onNext(WorkRequest request) {
-    serial.execute(
+    requests.handle(
         () -> {
-          requested = false;
           if (!closed && !leaves) {
             take(request);
           }
@@ -176,12 +176,10 @@ final class WorkCall extends StreamCall<WorkResponse> implements RequestStream<W
 
   /** Answers are read once the worker's partitions are known. */
   private void requestNext() {
-    if (!requested
-        && !writer.ended()
+    if (!writer.ended()
         && writer.bytesBehind() < BEHIND_BYTES_PAUSE
         && (worker == null || hasTopics)) {
-      requested = true;
-      transport.request(1);
+      requests.ask();
     }
   }
 

@@ -174,6 +174,7 @@ final class WorkBench {
   void latency(String name, Kind kind) {
     String topic = fill("steady", PARTITIONS, 100, KEYS);
     Recorder micros = new Recorder(3);
+    Recorder acknowledgedMicros = new Recorder(3);
     AtomicLong handled = new AtomicLong();
     Consumer<byte[]> handler =
         value -> {
@@ -185,7 +186,8 @@ final class WorkBench {
       Await.until("the workers have begun", PATIENCE, () -> handled.get() > 0);
       for (Duration time : List.of(WINDOW.multipliedBy(3).dividedBy(2), WINDOW)) {
         micros.reset(); // The first pass warms up.
-        published += publishSteadily(topic, time);
+        acknowledgedMicros.reset();
+        published += publishSteadily(topic, time, acknowledgedMicros);
         long all = published;
         Await.until("the workers have all events", PATIENCE, () -> handled.get() >= all);
       }
@@ -193,10 +195,14 @@ final class WorkBench {
           name + ", published to worker",
           "%s",
           Percentiles.of(micros.getIntervalHistogram()).text());
+      say(
+          "  of that, the publishing",
+          "%s",
+          Percentiles.of(acknowledgedMicros.getIntervalHistogram()).text());
     }
   }
 
-  private long publishSteadily(String topic, Duration time) {
+  private long publishSteadily(String topic, Duration time, Recorder micros) {
     Payloads payloads = Payloads.random(1_000, KEYS);
     List<CompletableFuture<?>> sent = new ArrayList<>();
     long begun = System.nanoTime();
@@ -205,7 +211,10 @@ final class WorkBench {
       while (System.nanoTime() < due) {
         LockSupport.parkNanos(due - System.nanoTime());
       }
-      sent.add(publisher.apply(topic, stamped(payloads.event(n), due)));
+      sent.add(
+          publisher
+              .apply(topic, stamped(payloads.event(n), due))
+              .thenRun(() -> micros.recordValue((System.nanoTime() - due) / 1_000)));
     }
     sent.forEach(CompletableFuture::join);
     return sent.size();

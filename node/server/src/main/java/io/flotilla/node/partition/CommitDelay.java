@@ -2,6 +2,8 @@ package io.flotilla.node.partition;
 
 import com.google.common.base.Suppliers;
 import com.sun.management.OperatingSystemMXBean;
+import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.WorkCommand;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.function.DoubleSupplier;
@@ -45,10 +47,16 @@ record CommitDelay(DoubleSupplier cpuLoad) {
     }
   }
 
+  /** How many requests a command stands for. A dispatcher combines those of its workers. */
+  static int siblings(PartitionCommand command) {
+    WorkCommand work = command.getCommittedOffset().getWork();
+    return Math.max(1, work.getLeasesCount() + work.getAckedCount());
+  }
+
   /**
    * The delay after an entry has been applied, in nanoseconds. At most as long as that entry took.
    *
-   * @param commands how many that entry had
+   * @param commands how many that entry had, by {@link #siblings}
    * @param entryNanos the time since it was proposed
    */
   long after(int commands, long entryNanos) {

@@ -358,7 +358,8 @@ public final class GroupCommitter {
   private void answered(
       Entry entry, long proposedNanos, @Nullable ByteString bytes, @Nullable Throwable fault) {
     long now = time.nanos();
-    long delayNanos = fault == null ? delay.after(entry.batches.size(), now - proposedNanos) : 0;
+    int siblings = entry.batches.stream().mapToInt(one -> CommitDelay.siblings(one.command)).sum();
+    long delayNanos = fault == null ? delay.after(siblings, now - proposedNanos) : 0;
     boolean more;
     synchronized (this) {
       inFlight--;

@@ -2,11 +2,14 @@ package io.flotilla.nodes.backup;
 
 import static io.flotilla.nodes.backup.BackedCluster.clusterAt;
 import static io.flotilla.nodes.backup.BackedCluster.eventually;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.node.bucket.FaultyBucket;
 import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.v1.AlterTopicRequest;
@@ -177,6 +180,41 @@ class StandbyFaultsTest {
   }
 
   /** Nobody can change it on the standby, and one lost disk would lose events after the switch. */
+  @Test
+  void aPromotionWithoutTheBucketNoticesScheduledEventsThatWereDiscarded() throws Exception {
+    Duration year = Duration.ofDays(365);
+    try (FaultyBucket bucket = FaultyBucket.at(Files.createDirectory(dir.resolve("bucket")));
+        BackedCluster source = new BackedCluster(1, dir.resolve("source"));
+        BackedCluster standby = new BackedCluster(1, dir.resolve("standby"))) {
+      source.create("orders");
+      source.schedules().add("orders", "kept", year);
+      source.schedules().add("orders", "cancelled", year);
+      String id = follow(source, standby);
+      source.stop();
+      source.schedules().cancel("orders", "cancelled");
+      forgetEndedSchedules(source);
+
+      bucket.fail((kind, name) -> standby.schedules().waiting("orders").isEmpty());
+      source.start(bucket.url(), Duration.ofDays(7));
+      eventually(() -> standby.restore(id).getObstacle(), why -> why.contains("injected"));
+      assertThat(refusedPromotion(standby)).contains("scheduled events");
+
+      bucket.heal();
+      catchUp(source, standby, id);
+      standby.backup().promoteCluster(PromoteClusterRequest.getDefaultInstance());
+      assertThat(standby.schedules().waiting("orders")).containsExactly("kept");
+    }
+  }
+
+  /** Does to "orders" what two days would do. */
+  private static void forgetEndedSchedules(BackedCluster cluster) {
+    PartitionId id = new PartitionId((int) cluster.topic("orders").getTopicId(), 0);
+    PartitionCommand.Builder forget = PartitionCommand.newBuilder().setPartitionId(id.toLong());
+    forget.setAgreedTimeUnixMs(System.currentTimeMillis() + Duration.ofDays(2).toMillis());
+    forget.getPublishDueBuilder().setBytesMax(10_000).setForgetOnly(true);
+    requireNonNull(cluster.nodes.router(1).local(id)).committer().command(forget.build()).join();
+  }
+
   @Test
   void aStandbyFollowsTheReplicationFactor() throws Exception {
     try (BackedCluster source = new BackedCluster(3, dir.resolve("source"));

@@ -223,7 +223,15 @@ public final class Restorer {
             job.getPartial() ? this::gap : null,
             (copy, segment) -> {});
     events.run(partitions);
-    new ScheduleImport(events).run(partitions);
+    new ScheduleImport(events).run(partitions, this::recordLack);
+  }
+
+  /** The next leader may have to decide on a standby's promotion without the bucket. */
+  void recordLack(String lack) {
+    RestoreJob job = job();
+    if (job.getFollow() && !lack.equals(job.getLack())) {
+      target.alter(change().setJob(RestoreJob.newBuilder().setLack(lack)).build());
+    }
   }
 
   /** A gap is recorded before the import passes it. A later attempt would not see it. */

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -34,9 +35,15 @@ final class ScheduleImport {
     this.events = events;
   }
 
-  void run(List<PartitionCopy> all) {
+  /**
+   * @param discarding is told what will lack, before rows are discarded
+   */
+  void run(List<PartitionCopy> all, Consumer<String> discarding) {
     addRows(differing(all));
     List<PartitionCopy> wrong = differing(all);
+    if (!wrong.isEmpty()) {
+      discarding.accept("the scheduled events of " + wrong.get(0) + " are not imported again yet");
+    }
     wrong.forEach(
         copy -> add(copy, ImportScheduled.newBuilder().setDiscard(copy.scheduled).build()));
     flush();

@@ -94,7 +94,7 @@ final class Standby {
       problem = null;
       importPoint(job, point);
       checkedRecoveries = problem == null && name.whole() ? recovered : checkedRecoveries;
-      recordLack(job);
+      restorer.recordLack(problem == null ? "" : String.valueOf(problem.getMessage()));
       imported = true;
     }
     long asked = context.time().unixMs();
@@ -110,14 +110,6 @@ final class Standby {
     checkedUnixMs = asked;
     long intervalMs = point == null ? PAUSE_MS_MAX : point.point().getIntervalMs();
     return Duration.ofMillis(Math.max(50, Math.min(PAUSE_MS_MAX, intervalMs / 2)));
-  }
-
-  /** The next leader may have to decide on a promotion without the bucket. */
-  private void recordLack(RestoreJob job) {
-    String lack = problem == null ? "" : String.valueOf(problem.getMessage());
-    if (!lack.equals(job.getLack())) {
-      target.alter(restorer.change().setJob(RestoreJob.newBuilder().setLack(lack)).build());
-    }
   }
 
   /** An operator may delete a topic here at any time, also during an import. */

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.flotilla.client.Event;
+import io.flotilla.client.FailingEvent;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.Producer;
+import io.flotilla.client.WorkOptions;
+import io.flotilla.client.Worker;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.Night;
 import io.flotilla.cluster.harness.NodeProcess;
@@ -26,6 +29,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -169,6 +174,43 @@ class ConsoleTest {
   @Order(3)
   void operatorsCanDoTheirTypicalTasks() {
     run("flows.test.mjs");
+  }
+
+  @Test
+  @Order(4)
+  void parkedEventsAreRetriedAndSkipped() {
+    cluster.createTopic("jobs", 1);
+    try (FlotillaClient client = FlotillaClient.connect(cluster.servers());
+        Producer producer = client.producer()) {
+      List.of("anna", "bruno", "carla")
+          .forEach(key -> producer.publish("jobs", Event.of(key, "mail")).join());
+      AtomicInteger attempts = new AtomicInteger();
+      CompletableFuture<Void> working;
+      try (Worker worker = client.worker(WorkOptions.of("mailer", "jobs").maxAttempts(1))) {
+        working =
+            CompletableFuture.runAsync(
+                () ->
+                    worker.run(
+                        event -> {
+                          attempts.incrementAndGet();
+                          throw new IOException("no mail server");
+                        }));
+        Await.until("all are parked", SOON, () -> attempts.get() == 3 && parked(client) == 3);
+      }
+      working.join();
+
+      run("work.test.mjs");
+
+      assertThat(parked(client)).isZero();
+      client.admin().deleteGroup("mailer");
+    }
+    life.forget("jobs");
+  }
+
+  private static long parked(FlotillaClient client) {
+    return client.admin().workGroups().listFailing("mailer", "jobs", 10).stream()
+        .filter(event -> event.state() == FailingEvent.State.PARKED)
+        .count();
   }
 
   @Test

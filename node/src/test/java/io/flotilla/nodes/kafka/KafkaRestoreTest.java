@@ -29,6 +29,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -206,6 +207,29 @@ class KafkaRestoreTest {
 
     soon().until(() -> atTarget.access().listUsers().equals(atSource.access().listUsers()));
     assertRefused(guest);
+  }
+
+  @Test
+  void aQuotaThatWasSetHereDoesNotLiftTheDenyRulesAndLocksOfTheSource() {
+    User auditor = source.user("auditor", "--subscribe", "*");
+    source.nodes.flotilla("acl", "deny", "*", "subscribe", "payroll");
+    source.nodes.flotilla("acl", "deny", "role:intern", "subscribe", "orders");
+    source.nodes.flotilla("user", "alter", "cert:eve", "--add-role", "intern");
+    source.nodes.flotilla("user", "lock", "cert:eve");
+    backUpNow();
+    for (String who : List.of("*", "cert:eve")) {
+      atTarget.access().changeQuota(who, Quota.NONE.withPublishRate(5 << 20));
+    }
+
+    restore(at(null).withFollow(true), Restore.State.FOLLOWING);
+
+    try (var consumer = target.consumer(auditor, "auto.offset.reset", "earliest")) {
+      consumer.assign(List.of(new TopicPartition("payroll", 0)));
+      assertThatThrownBy(() -> consumer.poll(Duration.ofSeconds(10)))
+          .isInstanceOf(TopicAuthorizationException.class);
+    }
+    assertThat(target.nodes.flotilla("user", "list")).containsPattern("cert:eve .* yes .*5MiB");
+    assertThat(target.nodes.flotilla("acl", "list")).containsPattern("cert:eve.*deny.*orders");
   }
 
   /** On "no committed offset" these consumers would skip to the end. */

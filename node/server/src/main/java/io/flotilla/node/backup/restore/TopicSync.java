@@ -1,5 +1,6 @@
 package io.flotilla.node.backup.restore;
 
+import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
@@ -181,10 +182,9 @@ record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreC
     for (AccessState saved : wanted) {
       AccessState row = saved.toBuilder().setRestored(true).build();
       AccessState own = present.remove(row.getWho());
-      String kept = "\"" + row.getWho() + "\" exists here, and keeps its own tokens and rules";
-      if (own != null && !own.getRestored() && !job.getWarningsList().contains(kept)) {
-        changes.add(change().setJob(RestoreJob.newBuilder().addWarnings(kept)).build());
-      } else if (own == null || (own.getRestored() && !own.equals(row))) {
+      if (own != null && !own.getRestored()) {
+        changes.addAll(keep(own, saved, wanted));
+      } else if (!row.equals(own)) {
         changes.add(change().addPutAccess(row).build());
       }
     }
@@ -203,5 +203,30 @@ record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreC
         bytes = 0;
       }
     }
+  }
+
+  /** A row that was created here gets none of the saved roles, so it needs their deny rules. */
+  private List<AlterRestore> keep(AccessState own, AccessState saved, List<AccessState> all) {
+    AccessState.Builder withRoles = saved.toBuilder();
+    for (String role : saved.getRolesList()) {
+      String who = AccessImage.ROLE + role;
+      all.stream()
+          .filter(one -> one.getWho().equals(who))
+          .forEach(one -> withRoles.addAllRules(one.getRulesList()));
+    }
+    AccessState next = AccessImage.restricted(own, withRoles.build());
+    List<AlterRestore> changes = new ArrayList<>();
+    String warning = "\"" + own.getWho() + "\" exists here, and keeps its own tokens and rules";
+    if (!job.getWarningsList().contains(warning)) {
+      changes.add(change().setJob(RestoreJob.newBuilder().addWarnings(warning)).build());
+    }
+    if (!next.equals(own)) {
+      String added =
+          "\"%s\" got deny rules or a lock from the backup. They stay until they are removed here"
+              .formatted(own.getWho());
+      changes.add(
+          change().addPutAccess(next).setJob(RestoreJob.newBuilder().addWarnings(added)).build());
+    }
+    return changes;
   }
 }

@@ -104,7 +104,7 @@ record AccessCommands(MetadataState state) {
     }
   }
 
-  /** Puts a row of a backup, unless a user of this cluster has created one with its name. */
+  /** Puts a row of a backup. One that was created in this cluster is only restricted. */
   void restore(AccessState saved, WriteBatch batch) {
     String who = saved.getWho();
     AccessState before = state.access().rows().get(who);
@@ -115,6 +115,10 @@ record AccessCommands(MetadataState state) {
       }
       check(saved, user);
       state.putAccess(who, saved.toBuilder().setRestored(true).build(), batch);
+    } else {
+      AccessState next = AccessImage.restricted(before, saved);
+      check(next, NAME.matcher(who).matches());
+      state.putAccess(who, next, batch);
     }
   }
 

@@ -134,6 +134,23 @@ public record AccessImage(
     return PREFIX.matcher(who).matches() && PrintableName.isPrintable(who);
   }
 
+  /**
+   * A row of this cluster, with the deny rules and the lock of a backup's row of the same name.
+   * Without them, the backup's other rows would allow more than they did. A user with tokens is
+   * another user here, and stays as it is.
+   */
+  public static AccessState restricted(AccessState own, AccessState saved) {
+    if (!own.getWho().equals(EVERYBODY) && !own.getWho().contains(":")) {
+      return own;
+    }
+    AccessState.Builder row = own.toBuilder().setLocked(own.getLocked() || saved.getLocked());
+    saved.getRulesList().stream()
+        .filter(rule -> rule.getDeny() && !own.getRulesList().contains(rule))
+        .distinct()
+        .forEach(row::addRules);
+    return row.build();
+  }
+
   /** Whether a user is locked, by its name or by a prefix. */
   public boolean isLocked(String user) {
     return matching(user).stream().anyMatch(AccessState::getLocked);

@@ -27,7 +27,6 @@ import io.flotilla.proto.v1.LeasedEvent;
 import io.flotilla.proto.v1.ListFailingRequest;
 import io.flotilla.proto.v1.ListFailingResponse;
 import io.flotilla.proto.v1.MoveLeaderRequest;
-import io.flotilla.proto.v1.ResetGroupRequest;
 import io.flotilla.proto.v1.Topic;
 import io.flotilla.proto.v1.TrimPartitionRequest;
 import java.time.Duration;
@@ -360,9 +359,8 @@ class WorkProtocolTest extends WorkFixture {
       worker.nack(worker.next("a1"), giveUp());
       worker.ack(worker.next("b1"));
     }
-    var reset =
-        ResetGroupRequest.newBuilder().setGroup(group).setTopic(topic.getName()).setTo(at(0));
-    assertThat(groups().resetGroup(reset.build()).getPartitionsCount()).isEqualTo(1);
+    assertThat(progress().getCommittedOffset()).isZero();
+    cluster.flotilla(0, "group", "reset", group, "--topic", topic.getName(), "--to", "0", "--yes");
 
     assertThat(failing()).isEmpty();
     try (StubWorker worker = worker(join())) {

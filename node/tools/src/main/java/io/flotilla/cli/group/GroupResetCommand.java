@@ -11,6 +11,7 @@ import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.Admin;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupReset;
 import io.flotilla.client.StartPosition;
 import java.io.IOException;
@@ -111,7 +112,10 @@ final class GroupResetCommand extends ClusterAction<List<GroupResetCommand.Row>>
       sure.requireTerminal(printer.terminal());
     }
     List<Row> rows = reset(client.admin(), true);
-    boolean changes = rows.stream().anyMatch(Row::changes);
+    // A work group also forgets what it has acked or parked after its committed offset.
+    boolean changes =
+        rows.stream().anyMatch(Row::changes)
+            || client.admin().describeGroup(name).kind() != GroupDescription.Kind.CONSUMER;
     if (!dryRun && changes) {
       if (!yes) {
         show(rows, printer.terminal());

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.client.AccessRule;
 import io.flotilla.client.BackupSource;
 import io.flotilla.client.ClusterRestore;
 import io.flotilla.client.FlotillaClient;
@@ -12,7 +13,10 @@ import io.flotilla.client.NewTopic;
 import io.flotilla.client.Quota;
 import io.flotilla.client.Restore;
 import io.flotilla.node.bucket.FaultyBucket;
+import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.nodes.kafka.SecuredKafka.User;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Resource;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -230,6 +235,33 @@ class KafkaRestoreTest {
     }
     assertThat(target.nodes.flotilla("user", "list")).containsPattern("cert:eve .* yes .*5MiB");
     assertThat(target.nodes.flotilla("acl", "list")).containsPattern("cert:eve.*deny.*orders");
+  }
+
+  @Test
+  void ifTheRulesDoNotFitAUserIsLeftOutAndNotTheDenyRuleOfARole() {
+    source.nodes.flotilla("acl", "deny", "role:trainee", "subscribe", "payroll");
+    int used = atSource.access().listUsers().stream().mapToInt(one -> one.rules().size()).sum();
+    List<AccessRule> rest =
+        IntStream.range(used, MetadataLimits.ACCESS_RULES_MAX)
+            .mapToObj(
+                i ->
+                    new AccessRule(
+                        Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "t" + i, false))
+            .toList();
+    var unused = atSource.access().createUser("many", List.of(), rest);
+    backUpNow();
+    target.nodes.flotilla("acl", "allow", "role:local", "describe", "orders");
+    try {
+      restore(at(null), Restore.State.DONE);
+    } finally {
+      atSource.access().deleteUser("many");
+      backUpNow();
+    }
+
+    assertThat(atTarget.access().listUsers())
+        .anyMatch(one -> one.name().equals("role:trainee") && one.rules().get(0).deny());
+    assertThat(atTarget.admin().backups().listRestores().get(0).warnings())
+        .anyMatch(one -> one.contains("\"many\" was not restored"));
   }
 
   /** On "no committed offset" these consumers would skip to the end. */

@@ -16,10 +16,12 @@ import io.flotilla.proto.state.v1.Restoring;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -179,7 +181,7 @@ record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreC
   void users(List<AccessState> wanted) {
     Map<String, AccessState> present = new TreeMap<>(target.image().access().rows());
     List<AlterRestore> changes = new ArrayList<>();
-    for (AccessState saved : wanted) {
+    for (AccessState saved : inSafeOrder(wanted, present)) {
       AccessState row = saved.toBuilder().setRestored(true).build();
       AccessState own = present.remove(row.getWho());
       if (own != null && !own.getRestored()) {
@@ -203,6 +205,25 @@ record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreC
         bytes = 0;
       }
     }
+  }
+
+  /**
+   * With this cluster's own rows, the last ones may exceed a limit, and are then left out. So users
+   * with tokens come last: without them nobody may do more, unlike without the deny rules of a
+   * role. Rows that need no more room come first.
+   */
+  private static List<AccessState> inSafeOrder(
+      List<AccessState> wanted, Map<String, AccessState> present) {
+    Predicate<AccessState> grows =
+        row -> {
+          AccessState own = present.get(row.getWho());
+          return own == null || !own.getRestored() || own.getRulesCount() < row.getRulesCount();
+        };
+    return wanted.stream()
+        .sorted(
+            Comparator.<AccessState, Boolean>comparing(grows::test)
+                .thenComparing(row -> AccessImage.isLocalUser(row.getWho())))
+        .toList();
   }
 
   /** A row that was created here gets none of the saved roles, so it needs their deny rules. */

@@ -134,13 +134,18 @@ public record AccessImage(
     return PREFIX.matcher(who).matches() && PrintableName.isPrintable(who);
   }
 
+  /** Whether a row's name is that of a user who gets its tokens from the cluster. */
+  public static boolean isLocalUser(String who) {
+    return !who.equals(EVERYBODY) && !who.contains(":");
+  }
+
   /**
    * A row of this cluster, with the deny rules and the lock of a backup's row of the same name.
    * Without them, the backup's other rows would allow more than they did. A user with tokens is
    * another user here, and stays as it is.
    */
   public static AccessState restricted(AccessState own, AccessState saved) {
-    if (!own.getWho().equals(EVERYBODY) && !own.getWho().contains(":")) {
+    if (isLocalUser(own.getWho())) {
       return own;
     }
     AccessState.Builder row = own.toBuilder().setLocked(own.getLocked() || saved.getLocked());

@@ -241,14 +241,7 @@ class KafkaRestoreTest {
   void ifTheRulesDoNotFitAUserIsLeftOutAndNotTheDenyRuleOfARole() {
     source.nodes.flotilla("acl", "deny", "role:trainee", "subscribe", "payroll");
     int used = atSource.access().listUsers().stream().mapToInt(one -> one.rules().size()).sum();
-    List<AccessRule> rest =
-        IntStream.range(used, MetadataLimits.ACCESS_RULES_MAX)
-            .mapToObj(
-                i ->
-                    new AccessRule(
-                        Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "t" + i, false))
-            .toList();
-    var unused = atSource.access().createUser("many", List.of(), rest);
+    var unused = atSource.access().createUser("many", List.of(), allRulesBut(used));
     backUpNow();
     target.nodes.flotilla("acl", "allow", "role:local", "describe", "orders");
     try {
@@ -262,6 +255,27 @@ class KafkaRestoreTest {
         .anyMatch(one -> one.name().equals("role:trainee") && one.rules().get(0).deny());
     assertThat(atTarget.admin().backups().listRestores().get(0).warnings())
         .anyMatch(one -> one.contains("\"many\" was not restored"));
+  }
+
+  @Test
+  void ifTheDenyRuleOfARoleDoesNotFitNoUserIsRestored() {
+    source.nodes.flotilla("acl", "deny", "role:guest", "subscribe", "payroll");
+    backUpNow();
+    int used = atTarget.access().listUsers().stream().mapToInt(one -> one.rules().size()).sum();
+    var unused = atTarget.access().createUser("many", List.of(), allRulesBut(used));
+
+    restore(at(null), Restore.State.DONE);
+
+    assertThat(atTarget.access().listUsers()).noneMatch(one -> one.name().equals("billing"));
+    assertThat(atTarget.admin().backups().listRestores().get(0).warnings())
+        .anyMatch(one -> one.contains("no users or rules are restored"));
+  }
+
+  private static List<AccessRule> allRulesBut(int used) {
+    return IntStream.range(used, MetadataLimits.ACCESS_RULES_MAX)
+        .mapToObj(
+            i -> new AccessRule(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "t" + i, false))
+        .toList();
   }
 
   /** On "no committed offset" these consumers would skip to the end. */

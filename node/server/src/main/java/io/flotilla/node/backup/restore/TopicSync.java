@@ -2,6 +2,7 @@ package io.flotilla.node.backup.restore;
 
 import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.AccessState;
@@ -17,6 +18,7 @@ import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -193,6 +195,16 @@ record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreC
     present.values().stream()
         .filter(AccessState::getRestored)
         .forEach(gone -> changes.add(0, change().addDeleteAccess(gone.getWho()).build()));
+    if (!wanted.isEmpty() && !hasRoomForRestrictions(changes)) {
+      String warning =
+          "no users or rules are restored: with those of this cluster, they exceed the limit of %d users or %d rules"
+              .formatted(MetadataLimits.USERS_MAX, MetadataLimits.ACCESS_RULES_MAX);
+      if (!job.getWarningsList().contains(warning)) {
+        warn(warning);
+      }
+      users(List.of());
+      return;
+    }
     AlterRestore.Builder merged = change();
     int bytes = 0;
     for (int i = 0; i < changes.size(); i++) {
@@ -205,6 +217,25 @@ record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreC
         bytes = 0;
       }
     }
+  }
+
+  /** Whether all rows fit that can restrict others. Only users with tokens may be left out. */
+  private boolean hasRoomForRestrictions(List<AlterRestore> changes) {
+    Map<String, Integer> rules = new HashMap<>();
+    target.image().access().rows().forEach((who, row) -> rules.put(who, row.getRulesCount()));
+    for (AlterRestore change : changes) {
+      change.getDeleteAccessList().forEach(rules::remove);
+      for (AccessState row : change.getPutAccessList()) {
+        if (AccessImage.isLocalUser(row.getWho())) {
+          rules.computeIfPresent(row.getWho(), (who, had) -> Math.min(had, row.getRulesCount()));
+        } else {
+          rules.put(row.getWho(), row.getRulesCount());
+        }
+      }
+    }
+    return rules.size() <= MetadataLimits.USERS_MAX
+        && rules.values().stream().mapToInt(count -> count).sum()
+            <= MetadataLimits.ACCESS_RULES_MAX;
   }
 
   /**

@@ -59,7 +59,7 @@ final class WorkFigures {
   /** The figures by name, in the order in which they run. A killed node starts cold. */
   private Map<String, Runnable> all() {
     Map<String, Runnable> all = new LinkedHashMap<>();
-    all.put("work-java", () -> bench.throughput("Java", this::java, WINDOW.multipliedBy(2)));
+    all.put("work-java", () -> bench.throughput("Java", this::java, WINDOW.multipliedBy(7)));
     all.put("work-stub", () -> bench.throughput("stub", this::stub, WINDOW));
     all.put("work-latency", () -> bench.latency("Java", this::java));
     all.put("work-slow", () -> bench.slowWorkers("Java", this::java));

@@ -10,12 +10,19 @@ final class Prefetch {
   private static final long AHEAD_MS_MIN = 25;
   private static final long AHEAD_MS_MAX = 200;
 
+  /** A worker that finishes events this often gets one, though its share would round to none. */
+  private static final long FAST_MS = 250;
+
+  private long finishedMs = Long.MIN_VALUE;
+  private boolean fast;
   private long periodMs;
   private int finished;
   private int finishedBefore;
   private long leaseMs;
 
-  void finished() {
+  void finished(long nowMs) {
+    fast = finishedMs >= nowMs - FAST_MS;
+    finishedMs = nowMs;
     finished++;
   }
 
@@ -32,6 +39,7 @@ final class Prefetch {
       periodMs += periods;
     }
     long aheadMs = Math.min(AHEAD_MS_MAX, Math.max(AHEAD_MS_MIN, 2 * leaseMs));
-    return (int) Math.min(EVENTS_MAX, Math.max(finished, finishedBefore) * aheadMs / PERIOD_MS);
+    long events = Math.min(EVENTS_MAX, Math.max(finished, finishedBefore) * aheadMs / PERIOD_MS);
+    return (int) Math.max(events, fast && finishedMs >= nowMs - FAST_MS ? 1 : 0);
   }
 }

@@ -189,7 +189,7 @@ public final class WorkerWindow {
     WorkerPartition partition = partition(id.partitionId(), nowMs);
     if (free(partition, id)) {
       if (answer.getKind() != AnswerKind.ANSWER_KIND_RELEASE) {
-        prefetch.finished();
+        prefetch.finished(nowMs);
         mayPrefetch = true;
       }
       if (partition.confirmed && partition.offer == Offer.OFFER_UNSPECIFIED) {

@@ -218,11 +218,14 @@ final class Campaign {
     rounds.accept(stage);
     load.awaitAcknowledged(SOME, SOON);
     long healed = System.nanoTime();
+    load.stopWriting();
     if (tiered != null) {
       tiered.stop();
     }
-    if (jobs != null) {
+    if (jobs != null) { // Its workers hang on purpose, so their backlog has its own time limit.
+      long begun = System.nanoTime();
       jobs.stop();
+      healed += System.nanoTime() - begun;
     }
     load.finish();
     return Duration.ofNanos(System.nanoTime() - healed);

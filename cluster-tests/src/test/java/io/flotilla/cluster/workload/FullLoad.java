@@ -141,8 +141,7 @@ public final class FullLoad implements AutoCloseable {
    * and the group has processed it; records what every replica holds and every node knows.
    */
   public void finish() {
-    others.forEach(Client::stop);
-    kafka.ifPresent(KafkaWorkload::stopWriting);
+    stopWriting();
     workload.finish();
     admin.stop();
     admin.settle();
@@ -165,10 +164,15 @@ public final class FullLoad implements AutoCloseable {
    * replica was read would appear to be missing from it.
    */
   public void breakOff() {
+    stopWriting();
+    dump();
+  }
+
+  /** Stops all writers of the topic. May be called again. */
+  public void stopWriting() {
     others.forEach(Client::stop);
     workload.stopWriting();
     kafka.ifPresent(KafkaWorkload::stopWriting);
-    dump();
   }
 
   /** As soon as all replicas are equal. */

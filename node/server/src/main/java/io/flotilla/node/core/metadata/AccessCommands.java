@@ -126,7 +126,9 @@ record AccessCommands(MetadataState state) {
     if (command.hasRequester()) {
       requirePermitted(command.getRequester(), next);
     }
-    state.putAccess(command.getWho(), next, batch);
+    // The row is now this cluster's own. Otherwise another restore would undo a revocation.
+    AccessState own = next == null ? null : next.toBuilder().clearRestored().build();
+    state.putAccess(command.getWho(), own, batch);
     state.raiseRevision(batch);
   }
 

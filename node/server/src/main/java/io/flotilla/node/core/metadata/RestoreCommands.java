@@ -132,18 +132,23 @@ record RestoreCommands(MetadataState state) {
   }
 
   private void changeAccess(AlterRestore command, RestoreJob.Builder job, WriteBatch batch) {
-    for (String who : command.getDeleteAccessList()) {
-      AccessState row = state.access().rows().get(who);
-      if (row != null && row.getRestored()) {
-        state.putAccess(who, null, batch);
-      }
-    }
+    command.getDeleteAccessList().forEach(who -> deleteIfRestored(who, batch));
     for (AccessState row : command.getPutAccessList()) {
       try {
         new AccessCommands(state).restore(row, batch);
       } catch (FlotillaException why) {
         job.addWarnings("\"" + row.getWho() + "\" was not restored: " + why.getMessage());
+        if (AccessImage.isLocalUser(row.getWho())) {
+          deleteIfRestored(row.getWho(), batch); // An earlier copy may have revoked tokens.
+        }
       }
+    }
+  }
+
+  private void deleteIfRestored(String who, WriteBatch batch) {
+    AccessState row = state.access().rows().get(who);
+    if (row != null && row.getRestored()) {
+      state.putAccess(who, null, batch);
     }
   }
 }

@@ -104,6 +104,41 @@ class AccessCommandsTest {
   }
 
   @Test
+  void aCopiedUserWhoseNewRulesDoNotFitKeepsNoRevokedToken() {
+    AccessState copied = AccessState.newBuilder().setWho("anna").addTokens(token("anna")).build();
+    alterRestore(AlterRestore.newBuilder().setJob(RestoreJob.newBuilder().setFollow(true)));
+    alterRestore(AlterRestore.newBuilder().setNumber(1).addPutAccess(copied));
+    AccessRule[] all =
+        IntStream.range(0, MetadataLimits.ACCESS_RULES_MAX)
+            .mapToObj(i -> allow(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "t" + i))
+            .toArray(AccessRule[]::new);
+    done(create("local", all));
+
+    AccessState.Builder revoked = copied.toBuilder().clearTokens().addRules(all[0]);
+    alterRestore(AlterRestore.newBuilder().setNumber(1).addPutAccess(revoked));
+
+    assertThat(metadata.image().access().bearer("anna")).isNull();
+  }
+
+  @Test
+  void anotherRestoreDoesNotUndoARevocationThatWasMadeHere() {
+    AccessState copied = AccessState.newBuilder().setWho("anna").addTokens(token("anna")).build();
+    AlterRestore.Builder begin = AlterRestore.newBuilder().setJob(RestoreJob.getDefaultInstance());
+    AlterRestore.Builder end =
+        AlterRestore.newBuilder()
+            .addPutAccess(copied)
+            .setJob(RestoreJob.newBuilder().setEnded(true));
+    alterRestore(begin);
+    alterRestore(end.setNumber(1));
+    done(by("anna", alter("anna").addRemoveTokens("anna").addAddTokens(token("new"))));
+
+    alterRestore(begin);
+    alterRestore(end.setNumber(2));
+
+    assertThat(metadata.image().access().owners()).containsOnlyKeys("new");
+  }
+
+  @Test
   void aChangeNeedsItsPermissionWhenItIsApplied() {
     AccessRule manage = allow(Operation.OPERATION_ALTER, Resource.RESOURCE_CLUSTER, "");
     done(create("ops", manage));

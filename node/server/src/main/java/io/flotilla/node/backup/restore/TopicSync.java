@@ -197,7 +197,8 @@ record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreC
         .forEach(gone -> changes.add(0, change().addDeleteAccess(gone.getWho()).build()));
     if (!wanted.isEmpty() && !hasRoomForRestrictions(changes)) {
       String warning =
-          "no users or rules are restored: with those of this cluster, they exceed the limit of %d users or %d rules"
+          ("no users or rules are restored: with those of this cluster, they exceed the limit of"
+                  + " %d users or %d rules")
               .formatted(MetadataLimits.USERS_MAX, MetadataLimits.ACCESS_RULES_MAX);
       if (!job.getWarningsList().contains(warning)) {
         warn(warning);

@@ -53,15 +53,28 @@ record TrimCall(
               + topic.name()
               + "\" has cleanup=compact: events are removed only by compaction");
     }
-    boolean backsUp = !request.getSkipBackup() && backup.covers(topic);
-    if (!backsUp || request.getBeforeOffset() != HIGH_WATERMARK) {
-      return trim(topic, id, request.getBeforeOffset());
+    long before = request.getBeforeOffset();
+    if (request.getSkipBackup() || !backup.covers(topic)) {
+      return trim(topic, id, before);
     }
     // Events that arrive during the backup are not in it, so they must stay.
-    Position latest = Position.newBuilder().setKind(StartFrom.START_FROM_LATEST).build();
+    return offset(topic, id, StartFrom.START_FROM_LATEST)
+        .thenCompose(
+            end ->
+                before <= end
+                    ? trim(topic, id, before == HIGH_WATERMARK ? end : before)
+                    : offset(topic, id, StartFrom.START_FROM_EARLIEST)
+                        .thenApply(
+                            start -> {
+                              throw FlotillaException.outOfRange(before, start, end);
+                            }));
+  }
+
+  private CompletableFuture<Long> offset(TopicInfo topic, PartitionId id, StartFrom kind) {
+    Position position = Position.newBuilder().setKind(kind).build();
     return new StartPositions(router)
-        .exact(topic, List.of(id.partition()), latest, context)
-        .thenCompose(ends -> trim(topic, id, requireNonNull(ends.get(id.partition()))));
+        .exact(topic, List.of(id.partition()), position, context)
+        .thenApply(offsets -> requireNonNull(offsets.get(id.partition())));
   }
 
   private CompletableFuture<TrimPartitionResponse> trim(

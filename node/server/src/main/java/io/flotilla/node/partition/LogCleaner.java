@@ -9,6 +9,7 @@ import io.flotilla.node.model.TrustedTime;
 import io.flotilla.proto.state.v1.BackupProgress;
 import io.flotilla.proto.state.v1.EndBackup;
 import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.RestoreJob;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.task.TaskThread;
 import java.time.Duration;
@@ -38,7 +39,8 @@ public final class LogCleaner implements AutoCloseable {
       Partition partition,
       List<Integer> nodes,
       RetentionLimits limits,
-      @Nullable CompactionRules compaction) {}
+      @Nullable CompactionRules compaction,
+      long knownUntilMs) {}
 
   private final PartitionSet partitions;
   private final Supplier<MetadataImage> image;
@@ -90,7 +92,8 @@ public final class LogCleaner implements AutoCloseable {
       }
       trim(one.topic, one.partition, limits, now.orElse(0));
       if (one.compaction != null && now.isPresent()) {
-        compactor.check(one.topic, one.partition, one.compaction, now.getAsLong());
+        long timeMs = Math.min(now.getAsLong(), one.knownUntilMs);
+        compactor.check(one.topic, one.partition, one.compaction, timeMs);
       }
     }
   }
@@ -108,11 +111,29 @@ public final class LogCleaner implements AutoCloseable {
             topic.deletes() && !paused && !topic.isRestoring()
                 ? new RetentionLimits(settings.getRetentionMs(), settings.getRetentionBytes())
                 : RetentionLimits.NONE;
-        CompactionRules compaction = topic.compacts() && !paused ? rules(settings) : null;
-        led.add(new Led(topic.name(), partition, group.nodeIds(), limits, compaction));
+        long known = knownUntilMs(topic, now);
+        CompactionRules compaction =
+            topic.compacts() && !paused && known > 0 ? rules(settings) : null;
+        led.add(new Led(topic.name(), partition, group.nodeIds(), limits, compaction, known));
       }
     }
     return led;
+  }
+
+  /**
+   * Up to when a topic's settings are known to hold; 0 = not known. A standby compacts as of that
+   * time, because its source may have changed them since, to keep more.
+   */
+  private static long knownUntilMs(TopicInfo topic, MetadataImage image) {
+    if (!topic.isRestoring()) {
+      return Long.MAX_VALUE;
+    }
+    return image.backup().getRestoresList().stream()
+        .filter(job -> job.getNumber() == topic.restoring().getRestore())
+        .filter(job -> topic.restoring().getStopped().isEmpty())
+        .mapToLong(RestoreJob::getReachedUnixMs)
+        .findAny()
+        .orElse(0);
   }
 
   /** After a stop, tombstones must no longer wait for segments. */

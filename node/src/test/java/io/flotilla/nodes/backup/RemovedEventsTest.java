@@ -1,0 +1,95 @@
+package io.flotilla.nodes.backup;
+
+import static io.flotilla.nodes.backup.BackedCluster.clusterAt;
+import static io.flotilla.nodes.backup.BackedCluster.eventually;
+import static io.flotilla.nodes.backup.BackedCluster.rejected;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.node.bucket.FaultyBucket;
+import io.flotilla.proto.types.v1.Event;
+import io.flotilla.proto.v1.Cleanup;
+import io.flotilla.proto.v1.PromoteClusterRequest;
+import io.flotilla.proto.v1.StartBackupRequest;
+import io.flotilla.proto.v1.TopicSettings;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Trims and compaction remove no event that the backup or a standby must still have. */
+@Timeout(90)
+class RemovedEventsTest {
+  private static final Duration WEEK = Duration.ofDays(7);
+
+  @TempDir Path dir;
+
+  @Test
+  void aTrimBeyondTheEndDeletesNoEventThatArrivesDuringItsBackup() throws Exception {
+    Path url = Files.createDirectory(dir.resolve("bucket"));
+    try (FaultyBucket bucket = FaultyBucket.at(url);
+        BackedCluster source = new BackedCluster(1, dir.resolve("source"))) {
+      source.create("orders");
+      source.start(url, WEEK);
+      source.backup().startBackup(StartBackupRequest.newBuilder().setIntervalMs(3_600_000).build());
+      source.now();
+      source.publish("orders", "a");
+      bucket.hang(FaultyBucket.PUTS);
+      var trim =
+          CompletableFuture.runAsync(
+              () -> rejected(ERROR_REASON_OFFSET_OUT_OF_RANGE, () -> source.trim("orders", 2)));
+      eventually(bucket::waiting, uploads -> uploads > 0 || trim.isDone());
+
+      source.publish("orders", "late");
+      bucket.heal();
+      trim.join();
+
+      assertThat(source.values("orders")).containsExactly("0=a", "1=late");
+    }
+  }
+
+  @Test
+  @Tag("campaign")
+  void aStandbyThatIsBehindCompactsNothingThatItsSourceKeeps() throws Exception {
+    Path url = Files.createDirectory(dir.resolve("bucket"));
+    try (FaultyBucket bucket = FaultyBucket.at(url);
+        BackedCluster source = new BackedCluster(1, dir.resolve("source"));
+        BackedCluster standby = new BackedCluster(1, dir.resolve("standby"))) {
+      var compacted =
+          TopicSettings.newBuilder()
+              .setCleanup(Cleanup.CLEANUP_COMPACT)
+              .setCompactionLagMinMs(6_000)
+              .setCompactionDirtyPercent(0);
+      source.create("prices", 1, compacted);
+      source.create("clock", 1, compacted.clone().setCompactionLagMinMs(7_000));
+      source.start(url, WEEK);
+      source.now();
+      standby.restore(clusterAt(url).setFollow(true));
+      for (String topic : List.of("prices", "clock")) {
+        for (String value : List.of("old", "new")) {
+          var event = Event.newBuilder().setKey(ByteString.copyFromUtf8("tea"));
+          source.publish(topic, 0, event.setValue(ByteString.copyFromUtf8(value)));
+        }
+      }
+      eventually(() -> standby.values("clock"), values -> values.contains("1=new"));
+
+      bucket.fail(FaultyBucket.ALL);
+      source.alter("prices", TopicSettings.newBuilder().setCompactionLagMinMs(WEEK.toMillis()));
+      eventually(() -> source.values("clock"), List.of("1=new")::equals);
+      bucket.heal();
+      source.now();
+      source.publish("prices", 0, Event.newBuilder().setKey(ByteString.copyFromUtf8("milk")));
+
+      eventually(() -> standby.values("clock"), List.of("1=new")::equals);
+      source.now();
+      standby.backup().promoteCluster(PromoteClusterRequest.getDefaultInstance());
+      assertThat(standby.values("prices")).containsExactly("0=old", "1=new", "2=");
+    }
+  }
+}

@@ -3,6 +3,7 @@ package io.flotilla.nodes.backup;
 import static io.flotilla.nodes.backup.BackedCluster.clusterAt;
 import static io.flotilla.nodes.backup.BackedCluster.eventually;
 import static io.flotilla.nodes.backup.BackedCluster.rejected;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Trims and compaction remove no event that the backup or a standby must still have. */
+/** Deletions, trims and compaction remove no event that the backup or a standby must still have. */
 @Timeout(90)
 class RemovedEventsTest {
   private static final Duration WEEK = Duration.ofDays(7);
@@ -51,6 +52,30 @@ class RemovedEventsTest {
       trim.join();
 
       assertThat(source.values("orders")).containsExactly("0=a", "1=late");
+    }
+  }
+
+  @Test
+  void aDeletionIsRefusedIfTheBackupIsStoppedWhileItWaits() throws Exception {
+    Path url = Files.createDirectory(dir.resolve("bucket"));
+    try (FaultyBucket bucket = FaultyBucket.at(url);
+        BackedCluster source = new BackedCluster(1, dir.resolve("source"))) {
+      source.create("orders");
+      source.start(url, WEEK);
+      source.now();
+      bucket.hang(FaultyBucket.PUTS);
+      source.publish("orders", "a");
+      var deletion =
+          CompletableFuture.runAsync(
+              () -> rejected(ERROR_REASON_BACKUP_INCOMPLETE, () -> source.delete("orders")));
+      eventually(() -> source.nodes.router(1).image().backup().getClosedCount(), n -> n > 0);
+
+      source.stop();
+
+      deletion.join();
+      bucket.heal();
+      source.publish("orders", "b");
+      assertThat(source.values("orders")).containsExactly("0=a", "1=b");
     }
   }
 

@@ -31,7 +31,7 @@ public record BackupFirst(Router router, Backups backups) {
 
   /**
    * Completes with a time at which a restore has all present events; 0 if the topics are not backed
-   * up. Fails with BACKUP_INCOMPLETE.
+   * up. Fails with BACKUP_INCOMPLETE, also if the backup is stopped meanwhile.
    */
   CompletableFuture<Long> run(List<TopicInfo> topics, RequestContext context) {
     return run(topics, false, context);
@@ -59,9 +59,6 @@ public record BackupFirst(Router router, Backups backups) {
                 return backups.unixMs() + 1;
               }
               FlotillaException why = StatusMapper.rejection(fault);
-              if (why.reason() == ErrorReason.ERROR_REASON_NO_BACKUP) {
-                return 0L; // It was stopped meanwhile.
-              }
               // Not every user may know the bucket, or the other topics.
               boolean told =
                   context.caller().may(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_CLUSTER, "");

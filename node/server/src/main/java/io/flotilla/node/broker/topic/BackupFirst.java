@@ -25,6 +25,9 @@ public record BackupFirst(Router router, Backups backups) {
 
   private static final Duration WAIT_MAX = Duration.ofSeconds(15);
 
+  /** Topics stay closed for at least 15 s after their backup. */
+  private static final Duration DELETING_MAX = Duration.ofSeconds(12);
+
   boolean covers(TopicInfo topic) {
     return backups.runs() && topic.isBackedUp() && !topic.isRestoring();
   }
@@ -40,6 +43,12 @@ public record BackupFirst(Router router, Backups backups) {
   /** Like {@link #run}, and closes the topics first. So the backup has their very last event. */
   CompletableFuture<Long> close(List<TopicInfo> topics, RequestContext context) {
     return run(topics, true, context);
+  }
+
+  /** For the deletion after {@link #close}. A later retry could delete events that are newer. */
+  static RequestContext whileClosed(RequestContext context) {
+    RequestContext shorter = context.asking(DELETING_MAX);
+    return context.direct() ? shorter.onlyHere() : shorter;
   }
 
   private CompletableFuture<Long> run(

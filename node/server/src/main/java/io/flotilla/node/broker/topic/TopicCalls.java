@@ -263,7 +263,7 @@ public record TopicCalls(
             saved ->
                 new MetadataLeaderCalls(router)
                     .run(
-                        context,
+                        saved == 0 ? context : BackupFirst.whileClosed(context),
                         () -> deleteHere(exact, context),
                         stub -> stub.deleteTopics(exact)))
         .thenApply(response -> withWindow(repeated(exact, response, before), before))

@@ -10,9 +10,9 @@ import java.time.Duration;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * A small separate disk: an ext4 file system in a file, mounted over a loop device. A test can fill
- * it completely without harming anything else. Needs root and loop devices. Confined to the test's
- * thread, except {@link #close}, which the shutdown hook also calls.
+ * A small separate disk: an ext4 or XFS file system in a file, mounted over a loop device. A test
+ * can fill it completely without harming anything else. Needs root and loop devices. Confined to
+ * the test's thread, except {@link #close}, which the shutdown hook also calls.
  */
 public final class LoopDisk implements AutoCloseable {
   private static final Duration COMMAND_MAX = Duration.ofSeconds(30);
@@ -26,6 +26,9 @@ public final class LoopDisk implements AutoCloseable {
   @GuardedBy("this")
   private boolean mounted;
 
+  @GuardedBy("this")
+  private boolean frozen;
+
   private LoopDisk(Path image, Path folder) {
     this.image = image;
     this.folder = folder;
@@ -33,6 +36,10 @@ public final class LoopDisk implements AutoCloseable {
 
   /** Makes a disk and mounts it on the folder, which is created if it is missing. */
   public static LoopDisk create(Path folder, long bytes) {
+    return create(folder, bytes, "ext4");
+  }
+
+  static LoopDisk create(Path folder, long bytes, String fileSystem) {
     LoopDisk disk = new LoopDisk(folder.resolveSibling(folder.getFileName() + ".img"), folder);
     try {
       Files.createDirectories(folder);
@@ -40,26 +47,35 @@ public final class LoopDisk implements AutoCloseable {
       throw new UncheckedIOException(e);
     }
     disk.require("truncate", "-s", Long.toString(bytes), disk.image.toString());
-    // No reserved blocks for root, which runs the nodes here.
-    disk.require("mkfs.ext4", "-q", "-F", "-m", "0", disk.image.toString());
+    if (fileSystem.equals("xfs")) {
+      disk.require("mkfs.xfs", "-q", "-f", disk.image.toString());
+    } else {
+      // No reserved blocks for root, which runs the nodes here.
+      disk.require("mkfs.ext4", "-q", "-F", "-m", "0", disk.image.toString());
+    }
     disk.mount();
     return disk;
   }
 
   /** Skips the test with a message if such disks cannot be mounted. */
   public static void assumeAvailable() {
-    String why = whyNot();
+    assumeAvailable("ext4");
+  }
+
+  static void assumeAvailable(String fileSystem) {
+    String why = whyNot(fileSystem);
     if (!why.isEmpty()) {
       System.out.println("SKIPPED: a test needs loop-mounted disks, which cannot be had: " + why);
     }
     Assumptions.assumeTrue(why.isEmpty(), why);
   }
 
-  private static String whyNot() {
+  private static String whyNot(String fileSystem) {
+    long smallest = fileSystem.equals("xfs") ? 300 << 20 : 8 << 20;
     try {
       Path trial = Files.createTempDirectory("flotilla-loop-");
-      try (LoopDisk disk = create(trial.resolve("disk"), 8 << 20)) {
-        return Files.getFileStore(disk.folder).type().equals("ext4") ? "" : "not mounted";
+      try (LoopDisk disk = create(trial.resolve("disk"), smallest, fileSystem)) {
+        return Files.getFileStore(disk.folder).type().equals(fileSystem) ? "" : "not mounted";
       } catch (AssertionError e) {
         return String.valueOf(e.getMessage());
       } finally {
@@ -166,6 +182,22 @@ public final class LoopDisk implements AutoCloseable {
     mount();
   }
 
+  /**
+   * Every write, rename and deletion hangs until {@link #thaw}. Reads go on. A process that waits
+   * for the disk cannot be killed.
+   */
+  public synchronized void freeze() {
+    require("fsfreeze", "--freeze", folder.toString());
+    frozen = true;
+  }
+
+  public synchronized void thaw() {
+    if (frozen) {
+      require("fsfreeze", "--unfreeze", folder.toString());
+      frozen = false;
+    }
+  }
+
   /** Deletes everything on it. */
   void wipe() {
     require("find", folder.toString(), "-mindepth", "1", "-delete");
@@ -178,6 +210,7 @@ public final class LoopDisk implements AutoCloseable {
 
   @Override
   public synchronized void close() {
+    thaw();
     if (mounted) {
       // Lazily: a process that is just being killed may still have files open.
       require("umount", "-l", folder.toString());

@@ -9,9 +9,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
@@ -32,6 +34,7 @@ final class Machines implements AutoCloseable {
   private final Map<Integer, LoopDisk> disks = new LinkedHashMap<>();
   private final Map<Integer, FakeClock> clocks = new LinkedHashMap<>();
   private final Map<Integer, SlowDisk> slow = new LinkedHashMap<>();
+  private final Map<Integer, SlowSyncs> syncs = new LinkedHashMap<>();
   private final List<NodeProcess> strangers = new CopyOnWriteArrayList<>();
   private final Path folder;
   private @Nullable NodeNetwork network;
@@ -43,38 +46,39 @@ final class Machines implements AutoCloseable {
   /**
    * Requested features beyond processes on loopback.
    *
-   * @param ownNetwork a network that can be cut
-   * @param ownClocks clocks that can jump
    * @param diskBytes the size of each node's own disk; 0 = use the machine's
    * @param httpPorts each node's HTTP port; none = the default
    * @param extraYaml text appended to each node's configuration
    * @param javaOptions more JVM options for each node
-   * @param kafka a port for Kafka clients on each node
    */
   record Wanted(
-      boolean ownNetwork,
-      boolean ownClocks,
+      Set<Feature> features,
       long diskBytes,
       List<Integer> httpPorts,
       String extraYaml,
-      List<String> javaOptions,
-      boolean kafka) {
-    static final Wanted PLAIN = new Wanted(false, false, 0, List.of(), "", List.of(), false);
+      List<String> javaOptions) {
+    static final Wanted PLAIN = new Wanted(Set.of(), 0, List.of(), "", List.of());
 
-    Wanted withNetwork() {
-      return new Wanted(true, ownClocks, diskBytes, httpPorts, extraYaml, javaOptions, kafka);
+    Wanted with(Feature feature) {
+      Set<Feature> all = EnumSet.of(feature);
+      all.addAll(features);
+      return new Wanted(all, diskBytes, httpPorts, extraYaml, javaOptions);
     }
 
-    Wanted withClocks() {
-      return new Wanted(ownNetwork, true, diskBytes, httpPorts, extraYaml, javaOptions, kafka);
+    private boolean has(Feature feature) {
+      return features.contains(feature);
+    }
+
+    private String fileSystem() {
+      return has(Feature.XFS) ? "xfs" : "ext4";
     }
 
     Wanted withDisks(long bytes) {
-      return new Wanted(ownNetwork, ownClocks, bytes, httpPorts, extraYaml, javaOptions, kafka);
+      return new Wanted(features, bytes, httpPorts, extraYaml, javaOptions);
     }
 
     Wanted withHttp(List<Integer> ports) {
-      return new Wanted(ownNetwork, ownClocks, diskBytes, ports, extraYaml, javaOptions, kafka);
+      return new Wanted(features, diskBytes, ports, extraYaml, javaOptions);
     }
 
     /** The text for a node's configuration. */
@@ -85,29 +89,27 @@ final class Machines implements AutoCloseable {
     }
 
     Wanted withYaml(String more) {
-      return new Wanted(
-          ownNetwork, ownClocks, diskBytes, httpPorts, extraYaml + more + "\n", javaOptions, kafka);
+      return new Wanted(features, diskBytes, httpPorts, extraYaml + more + "\n", javaOptions);
     }
 
     Wanted withJava(List<String> options) {
-      return new Wanted(ownNetwork, ownClocks, diskBytes, httpPorts, extraYaml, options, kafka);
-    }
-
-    Wanted withKafka() {
-      return new Wanted(ownNetwork, ownClocks, diskBytes, httpPorts, extraYaml, javaOptions, true);
+      return new Wanted(features, diskBytes, httpPorts, extraYaml, options);
     }
   }
 
   /** Sets up the requested features; skips the test with a message if this machine cannot. */
   static Machines prepare(int size, Wanted wanted) {
     if (wanted.diskBytes > 0) {
-      LoopDisk.assumeAvailable();
+      LoopDisk.assumeAvailable(wanted.fileSystem());
     }
-    if (wanted.ownNetwork) {
-      NodeNetwork.assumeAvailable();
+    if (wanted.has(Feature.NETWORK)) {
+      NodeNetwork.assumeAvailable(wanted.has(Feature.IPV6));
     }
-    if (wanted.ownClocks) {
+    if (wanted.has(Feature.CLOCKS)) {
       FakeClock.assumeAvailable();
+    }
+    if (wanted.has(Feature.SLOW_SYNCS)) {
+      var unused = SlowSyncs.library();
     }
     try {
       Machines machines = new Machines(Files.createTempDirectory("flotilla-test-"));
@@ -119,8 +121,9 @@ final class Machines implements AutoCloseable {
   }
 
   private void build(int size, Wanted wanted) throws IOException {
-    List<Integer> ports = ports(size, wanted.ownNetwork);
-    network = wanted.ownNetwork ? NodeNetwork.create(size) : null;
+    List<Integer> ports = ports(size, wanted.has(Feature.NETWORK));
+    network =
+        wanted.has(Feature.NETWORK) ? NodeNetwork.create(size, wanted.has(Feature.IPV6)) : null;
     List<String> addresses = new ArrayList<>();
     for (int n = 1; n <= size; n++) {
       int client = ports.get(2 * n - 2);
@@ -130,11 +133,11 @@ final class Machines implements AutoCloseable {
     }
     for (NodeProcess node : nodes.values()) {
       node.configure(addresses, wanted.yaml(node.id()));
-      if (wanted.kafka) {
+      if (wanted.has(Feature.KAFKA)) {
         node.openKafkaPort();
       }
       if (wanted.diskBytes > 0) {
-        disks.put(node.id(), LoopDisk.create(node.data(), wanted.diskBytes));
+        disks.put(node.id(), LoopDisk.create(node.data(), wanted.diskBytes, wanted.fileSystem()));
       }
     }
   }
@@ -158,10 +161,14 @@ final class Machines implements AutoCloseable {
     if (network != null) {
       launch = launch.inside(network.enter(node));
     }
-    if (wanted.ownClocks) {
+    if (wanted.has(Feature.CLOCKS)) {
       FakeClock clock = FakeClock.in(home);
       clocks.put(node, clock);
       launch = launch.with(clock.environment());
+    }
+    if (wanted.has(Feature.SLOW_SYNCS)) {
+      syncs.put(node, new SlowSyncs(home));
+      launch = launch.with(syncs(node).environment());
     }
     return launch;
   }
@@ -207,6 +214,10 @@ final class Machines implements AutoCloseable {
     return require(disks.get(node), "node " + node + " has no disk of its own");
   }
 
+  SlowSyncs syncs(int node) {
+    return require(syncs.get(node), "node " + node + " lacks Feature.SLOW_SYNCS");
+  }
+
   NodeNetwork network() {
     return require(network, "the nodes have no network of their own");
   }
@@ -234,6 +245,8 @@ final class Machines implements AutoCloseable {
 
   /** Heals disks, clocks and network. Does not start or resume nodes. */
   void heal() {
+    syncs.values().forEach(SlowSyncs::heal);
+    disks.values().forEach(LoopDisk::thaw);
     slow.values().forEach(SlowDisk::close);
     slow.clear();
     disks.values().forEach(LoopDisk::free);
@@ -262,6 +275,7 @@ final class Machines implements AutoCloseable {
 
   @Override
   public void close() {
+    disks.values().forEach(LoopDisk::thaw);
     Coverage.save(nodes.values());
     killAll();
     strangers.forEach(NodeProcess::kill);

@@ -16,6 +16,7 @@ import java.util.Map;
  */
 record NodeLaunch(List<String> prefix, Map<String, String> environment, List<String> javaOptions) {
   static final NodeLaunch PLAIN = new NodeLaunch(ownSession(), Map.of(), List.of());
+  private static final String PRELOAD = "LD_PRELOAD";
 
   NodeLaunch {
     prefix = List.copyOf(prefix);
@@ -43,6 +44,9 @@ record NodeLaunch(List<String> prefix, Map<String, String> environment, List<Str
   NodeLaunch with(Map<String, String> more) {
     Map<String, String> all = new HashMap<>(environment);
     all.putAll(more);
+    if (environment.containsKey(PRELOAD) && more.containsKey(PRELOAD)) {
+      all.put(PRELOAD, environment.get(PRELOAD) + ":" + more.get(PRELOAD));
+    }
     return new NodeLaunch(prefix, all, javaOptions);
   }
 

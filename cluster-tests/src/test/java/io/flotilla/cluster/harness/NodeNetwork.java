@@ -5,6 +5,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assumptions;
@@ -25,21 +27,31 @@ public final class NodeNetwork implements AutoCloseable {
   private final int nodes;
   private final String tag;
   private final String subnet;
+  private final boolean ipv6;
+  private final Map<String, SlowLink> slowLinks = new ConcurrentHashMap<>();
 
   @GuardedBy("this")
   private boolean up;
 
-  private NodeNetwork(int nodes) {
+  private NodeNetwork(int nodes, boolean ipv6) {
     long pid = ProcessHandle.current().pid();
     int count = COUNT.incrementAndGet() % OUTSIDE;
     this.nodes = nodes;
     this.tag = Long.toString(pid, Character.MAX_RADIX) + "x" + count;
-    this.subnet = "10." + (SECOND_OCTET_FIRST + pid % SECOND_OCTET_FIRST) + "." + count + ".";
+    this.ipv6 = ipv6;
+    this.subnet =
+        ipv6
+            ? "fdf1:%x:%x::".formatted(1 + pid % 0xffff, 1 + count)
+            : "10." + (SECOND_OCTET_FIRST + pid % SECOND_OCTET_FIRST) + "." + count + ".";
   }
 
   /** Skips the test with a message if such networks cannot be made. */
   public static void assumeAvailable() {
-    String why = whyNot();
+    assumeAvailable(false);
+  }
+
+  static void assumeAvailable(boolean ipv6) {
+    String why = whyNot(ipv6);
     if (!why.isEmpty()) {
       System.out.println("SKIPPED: a test needs network namespaces, which cannot be had: " + why);
     }
@@ -47,8 +59,8 @@ public final class NodeNetwork implements AutoCloseable {
   }
 
   /** Why such networks cannot be made here; empty when they can. */
-  static String whyNot() {
-    try (NodeNetwork trial = create(2)) {
+  private static String whyNot(boolean ipv6) {
+    try (NodeNetwork trial = create(2, ipv6)) {
       trial.cut(1, 2);
       trial.heal();
       return "";
@@ -58,8 +70,8 @@ public final class NodeNetwork implements AutoCloseable {
   }
 
   /** Creates a network without cuts. */
-  public static NodeNetwork create(int nodes) {
-    NodeNetwork network = new NodeNetwork(nodes);
+  public static NodeNetwork create(int nodes, boolean ipv6) {
+    NodeNetwork network = new NodeNetwork(nodes, ipv6);
     network.open();
     return network;
   }
@@ -67,13 +79,14 @@ public final class NodeNetwork implements AutoCloseable {
   private synchronized void open() {
     up = true;
     String bridge = name(0);
+    String mask = ipv6 ? "/64 nodad" : "/24";
     List<String> steps = new ArrayList<>();
     steps.add("ip netns add " + bridge);
     steps.add("ip -n " + bridge + " link add br0 type bridge");
     steps.add("ip -n " + bridge + " link set br0 up");
     steps.add("ip link add " + outside() + " type veth peer name r0 netns " + bridge);
     steps.add("ip -n " + bridge + " link set r0 master br0 up");
-    steps.add("ip addr add " + subnet + OUTSIDE + "/24 dev " + outside());
+    steps.add("ip addr add " + address(OUTSIDE) + mask + " dev " + outside());
     steps.add("ip link set " + outside() + " up");
     for (int node = 1; node <= nodes; node++) {
       String inside = name(node);
@@ -82,9 +95,10 @@ public final class NodeNetwork implements AutoCloseable {
       steps.add("ip -n " + inside + " link add eth0 type veth peer name " + port);
       steps.add("ip -n " + inside + " link set " + port + " netns " + bridge);
       steps.add("ip -n " + bridge + " link set " + port + " master br0 up");
-      steps.add("ip -n " + inside + " addr add " + host(node) + "/24 dev eth0");
+      steps.add("ip -n " + inside + " addr add " + address(node) + mask + " dev eth0");
       steps.add("ip -n " + inside + " link set eth0 up");
       steps.add("ip -n " + inside + " link set lo up");
+      steps.add(iptables(node) + "-t mangle -A INPUT ! -i lo ! -s " + address(OUTSIDE));
     }
     try {
       require(String.join(" && ", steps));
@@ -94,8 +108,12 @@ public final class NodeNetwork implements AutoCloseable {
     }
   }
 
-  /** The address of a node, from the test and from other nodes. */
+  /** The address of a node, from the test and from other nodes. IPv6 is in brackets. */
   public String host(int node) {
+    return ipv6 ? "[" + address(node) + "]" : address(node);
+  }
+
+  private String address(int node) {
     return subnet + node;
   }
 
@@ -106,7 +124,7 @@ public final class NodeNetwork implements AutoCloseable {
 
   /** What one node sends no longer reaches the other; the way back is open. */
   public void cutOneWay(int from, int to) {
-    require("ip netns exec " + name(to) + " iptables -w -A INPUT -s " + host(from) + " -j DROP");
+    require(iptables(to) + "-A INPUT -s " + address(from) + " -j DROP");
   }
 
   /** Two nodes no longer reach each other. */
@@ -125,11 +143,50 @@ public final class NodeNetwork implements AutoCloseable {
     others(node).forEach(other -> cutOneWay(node, other));
   }
 
-  /** Ends all cuts. */
+  /** Sets the quality of what one node sends to another. Open connections stay. */
+  public void degradeOneWay(int from, int to, Link link) {
+    String device = "slow" + from + "to" + to;
+    SlowLink before = slowLinks.remove(device);
+    if (before != null) {
+      before.close();
+    }
+    if (!link.equals(Link.PERFECT)) {
+      slowLinks.put(device, new SlowLink(device, name(from), name(to), link));
+      require(
+          "ip -n %s route add %s dev %s src %s"
+              .formatted(name(from), address(to), device, address(from)));
+    }
+  }
+
+  /** Sets the quality of each direction between a node and each other node, but not clients. */
+  public void degrade(int node, Link link) {
+    for (int other : others(node)) {
+      degradeOneWay(node, other, link);
+      degradeOneWay(other, node, link);
+    }
+  }
+
+  /** All that other nodes have sent to this one, with IP headers, even if a cut then dropped it. */
+  public long bytesReceived(int node) {
+    Script.Result rule = sh(iptables(node) + "-t mangle -nvx -L INPUT 1 2>/dev/null");
+    return Long.parseLong(rule.lastLine().trim().split(" +", -1)[1]);
+  }
+
+  private String iptables(int node) {
+    return "ip netns exec " + name(node) + (ipv6 ? " ip6tables" : " iptables") + " -w ";
+  }
+
+  private void closeSlowLinks() {
+    slowLinks.values().forEach(SlowLink::close);
+    slowLinks.clear();
+  }
+
+  /** Ends all cuts, and makes all links perfect. */
   public void heal() {
+    closeSlowLinks();
     String flush =
         IntStream.rangeClosed(1, nodes)
-            .mapToObj(node -> "ip netns exec " + name(node) + " iptables -w -F INPUT")
+            .mapToObj(node -> iptables(node) + "-F INPUT")
             .reduce((a, b) -> a + " && " + b)
             .orElseThrow();
     require(flush);
@@ -138,7 +195,7 @@ public final class NodeNetwork implements AutoCloseable {
   /** Packets from one node reach the other. */
   public boolean passes(int from, int to) {
     Script.Result ping =
-        sh("ip netns exec " + name(from) + " ping -q -c 1 -W 1 " + host(to) + " >&2");
+        sh("ip netns exec " + name(from) + " ping -q -c 1 -W 1 " + address(to) + " >&2");
     return ping.exitCode() == 0;
   }
 
@@ -155,14 +212,14 @@ public final class NodeNetwork implements AutoCloseable {
     return "fl" + tag;
   }
 
-  private static void require(String command) {
+  static void require(String command) {
     Script.Result result = sh(command);
     if (result.exitCode() != 0) {
       throw new AssertionError(command + ": " + result.output());
     }
   }
 
-  private static Script.Result sh(String command) {
+  static Script.Result sh(String command) {
     return Script.in(Path.of("/")).run(COMMAND_MAX, "sh", "-c", command);
   }
 
@@ -171,6 +228,7 @@ public final class NodeNetwork implements AutoCloseable {
   public synchronized void close() {
     if (up) {
       up = false;
+      closeSlowLinks();
       StringBuilder steps = new StringBuilder("ip link del " + outside() + " 2>&1;");
       IntStream.rangeClosed(0, nodes)
           .forEach(node -> steps.append(" ip netns del ").append(name(node)).append(" 2>&1;"));

@@ -21,30 +21,11 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * A cluster of real processes on loopback, with methods that inject and heal faults. Nodes are
- * numbered from 1. A complete test:
+ * numbered from 1. {@code LeaderLossTest} is a short example.
  *
- * <pre>{@code
- * class LeaderLossTest {
- *   @RegisterExtension static final TestCluster cluster = TestCluster.of(3);
- *
- *   @Test
- *   void eventsSurviveTheirLeader() {
- *     cluster.createTopic("orders", 3);
- *     ...                                          // publish through cluster.servers()
- *     int leader = cluster.awaitLeader("orders", 0);
- *     cluster.kill(leader);                        // SIGKILL; also terminate, pause, killAll
- *     int next = cluster.awaitLeader("orders", 0); // a living one
- *     ...                                          // what still works, what must not
- *     cluster.start(leader);                       // the same folder
- *     cluster.awaitCaughtUp();
- *     ...                                          // nothing acknowledged is missing
- *   }
- * }
- * }</pre>
- *
- * As a static extension it is started before the first test of the class and closed after the last
- * one. When a test fails it prints the topology and the last log lines of each node and keeps the
- * folder. No process outlives the JVM. Confined to the test's thread.
+ * <p>As a static extension it is started before the first test of the class and closed after the
+ * last one. When a test fails it prints the topology and the last log lines of each node and keeps
+ * the folder. No process outlives the JVM. Confined to the test's thread.
  */
 public final class TestCluster
     implements BeforeAllCallback, AfterTestExecutionCallback, AfterAllCallback, AutoCloseable {
@@ -79,16 +60,19 @@ public final class TestCluster
     return this;
   }
 
+  public TestCluster with(Feature feature) {
+    wanted = wanted.with(feature);
+    return this;
+  }
+
   /** Gives each node a network address of its own; skips the test where that cannot be had. */
   public TestCluster onNetwork() {
-    wanted = wanted.withNetwork();
-    return this;
+    return with(Feature.NETWORK);
   }
 
   /** Gives each node a wall clock of its own; skips the test where that cannot be had. */
   public TestCluster withClocks() {
-    wanted = wanted.withClocks();
-    return this;
+    return with(Feature.CLOCKS);
   }
 
   /** Runs each node's Java with these options, too. */
@@ -112,8 +96,7 @@ public final class TestCluster
 
   /** Gives each node a port for Kafka clients, also those that join. */
   public TestCluster withKafka() {
-    wanted = wanted.withKafka();
-    return this;
+    return with(Feature.KAFKA);
   }
 
   /** Gives each node a disk of its own for its data, of this size; skips the test where not. */
@@ -304,6 +287,11 @@ public final class TestCluster
   /** One node's own disk. */
   public LoopDisk disk(int node) {
     return machines().disk(node);
+  }
+
+  /** Makes one node's syncs slow, or hang. Needs {@link Feature#SLOW_SYNCS}. */
+  public SlowSyncs syncs(int node) {
+    return machines().syncs(node);
   }
 
   /** The nodes' own network. */

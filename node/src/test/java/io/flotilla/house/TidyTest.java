@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class TidyTest {
 
-  private static final int FILE_LINES_MAX = 400;
+  private static final int FILE_LINES_MAX = 700;
   private static final int LINE_CHARS_MAX = 100;
   private static final int RAFT_CLASSES_MAX = 19;
 

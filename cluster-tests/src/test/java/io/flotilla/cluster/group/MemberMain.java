@@ -68,6 +68,7 @@ public final class MemberMain {
             .setStart(Position.newBuilder().setKind(StartFrom.START_FROM_EARLIEST))
             .setInstanceId(options.getOrDefault("instance", ""))
             .setClientId(options.getOrDefault("name", ""))
+            .setSessionTimeoutMs(Integer.parseInt(options.getOrDefault("sessionMs", "0")))
             .setMaxUnackedEvents(Integer.parseInt(options.getOrDefault("unacked", "0")))
             .build();
     channels =

@@ -310,6 +310,7 @@ public final class FlotillaNode implements AutoCloseable {
     metadata.start(raft, observer, probe);
     partitions.start();
     coordinators.start();
+    balancer.postponeWhile(coordinators::awaitsMember);
     balancer.start();
     cleaner.start(config.topics().cleanupInterval());
     members.start();

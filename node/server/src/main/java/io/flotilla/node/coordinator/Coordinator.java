@@ -92,6 +92,11 @@ final class Coordinator {
     return expiries.leftMs(memberId);
   }
 
+  /** Whether a member's session timeout is running. Any thread may ask this. */
+  boolean awaitsMember() {
+    return !expiries.isEmpty();
+  }
+
   /** On becoming leader: gives members without a session time to reconnect. */
   void lead() {
     if (leads) {

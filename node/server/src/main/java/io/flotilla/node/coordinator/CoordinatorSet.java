@@ -238,6 +238,13 @@ public final class CoordinatorSet implements AutoCloseable {
         .toList();
   }
 
+  /** Whether a session timeout runs in this Raft group. A new leader would begin it again. */
+  public boolean awaitsMember(long raftGroup) {
+    return machines.entrySet().stream()
+        .filter(one -> one.getValue().raftGroup == raftGroup)
+        .anyMatch(one -> coordinators.get(one.getKey().partition()).awaitsMember());
+  }
+
   /** Called when the metadata has changed, since topics may have been created or deleted. */
   public void metadataChanged() {
     if (topicsDue.compareAndSet(false, true)) {

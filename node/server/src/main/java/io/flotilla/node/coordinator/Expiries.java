@@ -1,7 +1,7 @@
 package io.flotilla.node.coordinator;
 
-import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Session timeouts of members whose stream has ended, with at most one timer per member. {@link
@@ -17,7 +17,7 @@ final class Expiries {
   private record Pending(long dueNanos, Runnable cancel) {}
 
   private final Timer timer;
-  private final Map<String, Pending> pending = new HashMap<>(); // by member id
+  private final Map<String, Pending> pending = new ConcurrentHashMap<>(); // by member id
 
   Expiries(Timer timer) {
     this.timer = timer;
@@ -40,6 +40,11 @@ final class Expiries {
   long leftMs(String memberId) {
     Pending one = pending.get(memberId);
     return one == null ? 0 : Math.max(0, (one.dueNanos - System.nanoTime()) / 1_000_000);
+  }
+
+  /** Any thread may ask this. */
+  boolean isEmpty() {
+    return pending.isEmpty();
   }
 
   boolean has(String memberId) {

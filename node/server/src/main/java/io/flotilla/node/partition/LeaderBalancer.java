@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -59,6 +60,8 @@ public final class LeaderBalancer implements AutoCloseable {
   /** The same at the check before that. */
   private volatile Map<Long, Long> appliedBefore = Map.of();
 
+  private LongPredicate postponed = group -> false;
+
   private final TaskThread thread =
       new TaskThread("flotilla-balance", "balancing leaders failed; retrying");
 
@@ -73,6 +76,11 @@ public final class LeaderBalancer implements AutoCloseable {
     this.image = image;
     this.time = time;
     this.hold = hold;
+  }
+
+  /** Names the groups whose transfer waits as if a follower were behind. Call before start. */
+  public void postponeWhile(LongPredicate badMoment) {
+    postponed = badMoment;
   }
 
   public void start() {
@@ -109,7 +117,7 @@ public final class LeaderBalancer implements AutoCloseable {
       boolean young = replica.status().appliedIndex() <= YOUNG_ENTRIES;
       boolean complete =
           replica.followers().stream().allMatch(one -> replica.isCaughtUp(one.peer()));
-      boolean held = delay.check(complete, time.nanos());
+      boolean held = delay.check(complete && !postponed.test(replica.group()), time.nanos());
       long term = replica.status().term();
       boolean wanted = group.leaderWanted() && requested.isNew(replica.group(), preferred, term);
       if ((young || held || wanted) && transfers++ < TRANSFERS_PER_CHECK_MAX) {

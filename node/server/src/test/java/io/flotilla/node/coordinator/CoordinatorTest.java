@@ -136,6 +136,15 @@ class CoordinatorTest {
   }
 
   @Test
+  void itTellsTheBalancerWhileASessionTimeoutRuns() {
+    assertThat(coordinator.awaitsMember()).isFalse();
+    a.breaks();
+    assertThat(coordinator.awaitsMember()).isTrue();
+    clock.pass(SESSION_TIMEOUT_MS);
+    assertThat(coordinator.awaitsMember()).isFalse();
+  }
+
+  @Test
   void aMemberThatDoesNotComeBackInTimeLosesItsPartitions() {
     a.breaks();
     clock.pass(SESSION_TIMEOUT_MS);

@@ -14,6 +14,7 @@ import io.flotilla.node.budget.Account;
 import io.flotilla.node.budget.Budget;
 import io.flotilla.node.budget.Holding;
 import io.flotilla.node.budget.Pool;
+import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.HttpConfig;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.model.FlotillaException;
@@ -31,14 +32,12 @@ import org.jspecify.annotations.Nullable;
 /** Creates a node's console from its configuration. Stateless. */
 public final class Consoles implements NodeConsole.Factory {
 
-  private static final String EVERY_ADDRESS = "0.0.0.0";
-
   @Override
   public NodeConsole create(
       NodeConfig config, @Nullable NodeTls tls, Broker broker, IntSupplier grpcPort) {
     HttpConfig http = config.http();
     String host = config.grpc().host();
-    String self = host.equals(EVERY_ADDRESS) ? "127.0.0.1" : host;
+    String self = ClusterNode.isWildcard(host) ? "127.0.0.1" : host;
     List<String> names = new ArrayList<>(http.console().hosts());
     names.add(config.self().host());
     Console console =

@@ -41,8 +41,8 @@ public final class Joining {
   private static final Backoff PAUSE = new Backoff(100, 700);
   private static final long ATTEMPTS_PER_LOG = 20;
 
-  /** An address that no host has, reserved for documentation by RFC 5737. */
-  private static final InetSocketAddress ELSEWHERE = new InetSocketAddress("192.0.2.1", 9);
+  /** Addresses that no host has, reserved for documentation by RFC 5737 and RFC 3849. */
+  private static final List<String> ELSEWHERE = List.of("192.0.2.1:9", "[2001:db8::1]:9");
 
   private final NodeConfig config;
   private final IdentityFile file;
@@ -193,19 +193,17 @@ public final class Joining {
     if (!given.isEmpty()) {
       return given;
     }
-    for (String server : config.join()) {
+    List<String> servers = new ArrayList<>(config.join());
+    servers.addAll(ELSEWHERE); // In case none of the host names resolves at the moment.
+    for (String server : servers) {
       try {
         return hostTowards(address(server));
       } catch (IOException | UncheckedIOException | IllegalArgumentException e) {
         LOG.debug("no route to {}", server, e);
       }
     }
-    try {
-      return hostTowards(ELSEWHERE); // None of the host names resolves at the moment.
-    } catch (IOException | UncheckedIOException e) {
-      throw new IllegalStateException(
-          "this machine has no network address that other nodes can reach: set node.host", e);
-    }
+    throw new IllegalStateException(
+        "this machine has no network address that other nodes can reach: set node.host");
   }
 
   /** The local address that routes to another machine. No packet is sent. */

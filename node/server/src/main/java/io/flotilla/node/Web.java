@@ -3,6 +3,7 @@ package io.flotilla.node;
 import io.flotilla.ca.NodeTls;
 import io.flotilla.node.broker.Broker;
 import io.flotilla.node.broker.topic.NodeFacts;
+import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.HttpConfig;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.http.ConsoleEndpoint;
@@ -87,7 +88,7 @@ final class Web implements AutoCloseable {
     if (http.port() == 0 || port == 0 || !http.console().enabled()) {
       return "";
     }
-    boolean every = http.host().equals("0.0.0.0") || http.host().equals("::");
+    boolean every = ClusterNode.isWildcard(http.host());
     return DisplayFormat.address(every ? self : http.host(), port);
   }
 

@@ -23,6 +23,7 @@ class WebTest {
     assertThat(address("10.1.2.3", 9096, true)).isEqualTo("10.1.2.3:9096");
     assertThat(address("0.0.0.0", 9096, true)).isEqualTo("node-1.example:9096");
     assertThat(address("::", 9096, true)).isEqualTo("node-1.example:9096");
+    assertThat(address("[::]", 9096, true)).isEqualTo(address("0.0.0.0", 9096, true));
     assertThat(address("::1", 9096, true)).isEqualTo("[::1]:9096");
     assertThat(address("[::1]", 9096, true)).isEqualTo("[::1]:9096");
   }

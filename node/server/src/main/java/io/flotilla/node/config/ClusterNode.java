@@ -70,6 +70,11 @@ public record ClusterNode(int id, String host, int grpcPort, int raftPort) {
     return LOOPBACK.matcher(address).matches();
   }
 
+  /** Whether a listen address means every interface. Each spelling serves both IPv4 and IPv6. */
+  public static boolean isWildcard(String host) {
+    return host.equals(ANY_HOST) || host.matches("\\[?0*:[0:]+]?");
+  }
+
   /** The node in configuration syntax. */
   @Override
   public String toString() {

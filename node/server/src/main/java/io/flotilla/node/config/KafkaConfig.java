@@ -102,8 +102,7 @@ public record KafkaConfig(
         ADDRESS.matcher(ID.matcher(keys.advertised).replaceAll(id -> sum(id, self.id())));
     if (!address.matches()
         || Integer.parseInt(address.group(3)) > PORT_MAX
-        || ClusterNode.ANY_HOST.equals(address.group(1))
-        || "::".equals(address.group(2))) {
+        || ClusterNode.isWildcard(Objects.requireNonNullElse(address.group(1), address.group(2)))) {
       throw new IllegalArgumentException(
           "%sadvertised is \"%s\"; expected the host:port to which clients connect"
               .formatted(keys.prefix, keys.advertised));

@@ -155,6 +155,6 @@ public record NodeConfig(
   }
 
   private static boolean isEveryAddress(String host) {
-    return host.isEmpty() || host.equals("0.0.0.0") || host.equals("::");
+    return host.isEmpty() || ClusterNode.isWildcard(host);
   }
 }

@@ -242,7 +242,8 @@ public final class NodeSecurity implements AutoCloseable {
   }
 
   private static Set<String> names(NodeConfig config, String machine) {
-    Set<String> names = new TreeSet<>(config.security().names());
+    Set<String> names = new TreeSet<>();
+    config.security().names().forEach(name -> names.add(bare(name)));
     names.add("localhost");
     names.add(machine);
     config.nodes().stream()

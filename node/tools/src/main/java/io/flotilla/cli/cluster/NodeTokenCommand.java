@@ -52,7 +52,7 @@ final class NodeTokenCommand extends ClusterAction<NodeTokenCommand.Output> {
             + Text.time(token.expires(), utc())
             + ". Keep it secret. On the new machine, run:",
         "  FLOTILLA_JOIN_TOKEN=" + token.secret() + " \\",
-        "    flotilla node --join " + join + " --data /var/lib/flotilla",
+        "    flotilla node --join " + DisplayFormat.shellWord(join) + " --data /var/lib/flotilla",
         "later starts need no token");
     return ExitCode.DONE;
   }

@@ -12,6 +12,7 @@ import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.GroupDescription;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.text.DisplayFormat;
 import io.flotilla.text.Similar;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -96,7 +97,8 @@ public abstract class ClusterAction<O> extends Action<O> {
   protected final String login(Printer printer) {
     String servers = connection.servers(environment());
     Logins.Login own = new Logins(printer.terminal().environment()).find(servers);
-    return servers.split(",", 2)[0] + (own == null ? "" : " --ca " + own.fingerprint());
+    return DisplayFormat.shellWord(servers.split(",", 2)[0])
+        + (own == null ? "" : " --ca " + own.fingerprint());
   }
 
   /** How long a call may take. */

@@ -54,6 +54,7 @@ class CatchUpTest {
               batch.max-bytes: 64KiB
               raft.entry-bytes-max: 128KiB
               raft.segment-bytes: 512KiB
+              raft.log-keep-bytes-max: 0
               raft.log-keep-bytes: 1MiB
               raft.checkpoint-bytes: 1MiB
               raft.checkpoint-interval: 1s

@@ -43,6 +43,7 @@ class DisksInTurnTest {
           .with(
               """
               raft.checkpoint-interval: 1s
+              raft.log-keep-bytes-max: 0
               raft.log-keep-bytes: 0
               raft.rebuild-bytes-per-second: 3MiB
               """);

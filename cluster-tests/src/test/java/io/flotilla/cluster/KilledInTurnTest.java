@@ -29,7 +29,8 @@ class KilledInTurnTest {
   /** Logs are purged as early as possible, including those of idle partitions. */
   @RegisterExtension
   static final TestCluster cluster =
-      TestCluster.of(3).with("raft: {checkpoint-interval: 1s, log-keep-bytes: 0}");
+      TestCluster.of(3)
+          .with("raft: {checkpoint-interval: 1s, log-keep-bytes: 0, log-keep-bytes-max: 0}");
 
   @Test
   void nodesKilledInTurnStayMembersAndKeepTheirIdentity() {

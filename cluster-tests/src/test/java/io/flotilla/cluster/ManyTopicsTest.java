@@ -34,7 +34,7 @@ class ManyTopicsTest {
           .with(
               """
               partitions: {groups-per-node: %d}
-              raft: {checkpoint-interval: 1s, log-keep-bytes: 0}"""
+              raft: {checkpoint-interval: 1s, log-keep-bytes: 0, log-keep-bytes-max: 0}"""
                   .formatted(GROUPS));
 
   private static List<String> names(String prefix, int count) {

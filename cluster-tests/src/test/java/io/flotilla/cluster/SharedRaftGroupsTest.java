@@ -31,7 +31,7 @@ class SharedRaftGroupsTest {
           .with(
               """
               partitions: {groups-per-topic: 2}
-              raft: {checkpoint-interval: 1s, log-keep-bytes: 0}""");
+              raft: {checkpoint-interval: 1s, log-keep-bytes: 0, log-keep-bytes-max: 0}""");
 
   @Test
   void sharedGroupsSurviveALostLeaderAnEmptyDiskAndTopicDeletion() {

@@ -24,7 +24,8 @@ class WipedNodeTest {
   /** Logs are purged early, so the node needs a rebuild, not only log entries. */
   @RegisterExtension
   static final TestCluster cluster =
-      TestCluster.of(3).with("raft: {checkpoint-interval: 1s, log-keep-bytes: 0}");
+      TestCluster.of(3)
+          .with("raft: {checkpoint-interval: 1s, log-keep-bytes: 0, log-keep-bytes-max: 0}");
 
   @Test
   void wipedNodesRejoinAndNothingIsLostWhenTheOthersAreWipedNext() {

@@ -92,9 +92,11 @@ final class NodeSettings {
         d.checkpointInterval(),
         d.balanceHold(),
         d.logKeepBytes(),
+        d.logKeepBytesMax(),
         d.rebuildsMax(),
         d.rebuildBytesPerSecond(),
         Duration.ZERO, // Tests take away a majority on purpose.
-        d.cacheBytes());
+        d.cacheBytes(),
+        d.keptHeapBytes());
   }
 }

@@ -37,6 +37,7 @@ public final class RebuildFigures {
     TestCluster cluster =
         TestCluster.of(3)
             .with("raft.log-keep-bytes: 16MiB\nraft.checkpoint-bytes: 16MiB")
+            .with("raft.log-keep-bytes-max: 0")
             .with("raft.rebuild-bytes-per-second: " + bound);
     try (cluster) {
       cluster.start();

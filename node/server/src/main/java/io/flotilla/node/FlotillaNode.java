@@ -82,7 +82,6 @@ public final class FlotillaNode implements AutoCloseable {
 
   private final ServiceHealth health = new ServiceHealth();
   private final MetadataImages images = new MetadataImages();
-  private final DiskGuard diskGuard;
   private final Store store;
   private final RaftHost raft;
   private final LeaderBalancer balancer;
@@ -107,6 +106,7 @@ public final class FlotillaNode implements AutoCloseable {
   private volatile Stage stage = Stage.FORMING;
 
   // RoleChanges or tests use these, too.
+  final DiskGuard diskGuard;
   final Router router;
   final BiConsumer<String, Throwable> fatal;
   final IdentityCheck identity;
@@ -135,7 +135,7 @@ public final class FlotillaNode implements AutoCloseable {
     diskGuard =
         new DiskGuard(config.disk(), config.dir(), List.of(DataFolder.STORE, DataFolder.RAFT));
     MemoryPlan memory = MachineMemory.plan(config);
-    RaftConfig raftConfig = config.raft().withCacheBytes(memory.raftCache());
+    RaftConfig raftConfig = config.raft().withHeap(memory.raftCache(), memory.keptLogHeap());
     PartitionConfig partitionConfig = memory.partitions(config);
     identityFile = new IdentityFile(config.dir());
     security = new NodeSecurity(config);
@@ -149,7 +149,8 @@ public final class FlotillaNode implements AutoCloseable {
     StartupRecovery startup =
         new StartupRecovery(
             config,
-            new RocksSettings(memory.store(), memory.writeBuffers(), memory.openFilesMax()),
+            new RocksSettings(memory.store(), memory.writeBuffers(), memory.openFilesMax())
+                .withReclaimable(() -> diskGuard.status().keptLogBytes()),
             identityFile,
             probe,
             this.fatal);
@@ -294,7 +295,7 @@ public final class FlotillaNode implements AutoCloseable {
     images.listen(lost::metadataChanged);
     images.listen(backups::metadataChanged);
     security.start();
-    diskGuard.start();
+    diskGuard.start(raft.logPurge()::extraBytes);
     listeners.start();
     broker.start();
     web.start();

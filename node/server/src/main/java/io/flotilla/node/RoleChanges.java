@@ -1,8 +1,12 @@
 package io.flotilla.node;
 
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftListener;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,6 +47,21 @@ record RoleChanges(FlotillaNode node) implements RaftListener {
     RaftGroupInfo info = node.metadata.image().group(group);
     long placed = info == null ? -1 : info.votesFrom(node.identity.self().peerId());
     return group == RaftGroupIds.METADATA ? node.observer.votesFrom() : placed;
+  }
+
+  @Override
+  public List<String> wantedMembers(long group) {
+    MetadataImage image = node.metadata.image();
+    if (group == RaftGroupIds.METADATA) {
+      return image.voters().stream().map(NodeInfo::peerId).toList();
+    }
+    RaftGroupInfo info = image.group(group);
+    return info == null ? List.of() : info.wanted();
+  }
+
+  @Override
+  public DiskStatus disk() {
+    return node.diskGuard.status();
   }
 
   @Override

@@ -90,6 +90,7 @@ final class StartupRecovery {
       store = open();
     }
     try {
+      folders.deleteApplied(store, config.raft().logKeepBytes());
       List<DamagedReplica> damaged =
           identity().formed() ? folders.damaged(store, identity().peerId()) : List.of();
       requireEntriesFit();

@@ -179,10 +179,12 @@ public final class ConfigLoader {
         s.duration("raft.checkpoint-interval", Duration.ofSeconds(30)),
         s.duration("raft.balance-hold", Duration.ofSeconds(10)),
         s.size("raft.log-keep-bytes", 128L << 20),
+        s.size("raft.log-keep-bytes-max", RaftConfig.TENTH_OF_DISK),
         s.integer("raft.rebuilds-max", 2),
         s.size("raft.rebuild-bytes-per-second", 64L << 20),
         s.duration("raft.stop-wait-max", Duration.ofSeconds(30)),
-        /* cacheBytes= */ 0);
+        /* cacheBytes= */ 0,
+        /* keptHeapBytes= */ Long.MAX_VALUE);
   }
 
   private static PartitionConfig partitions(SettingsReader s) {

@@ -71,6 +71,8 @@ public record MemoryPlan(
   /** Divisor of the heap for publishes in flight. Leaves space for entries kept for followers. */
   private static final int PUBLISH_HEAP_SHARE = 4;
 
+  private static final int KEPT_LOG_HEAP_SHARE = 8;
+
   private static final long PUBLISH_MAX = 256 * MIB;
 
   /** Enough for the keys of ninety million batches. More would only shrink the page cache. */
@@ -136,6 +138,11 @@ public record MemoryPlan(
             Math.min(machine.heapBytes / STORE_HEAP_SHARE, STORE_OF_HEAP_MAX));
     long left = machine.totalBytes - machine.heapBytes - machine.directBytes - PROCESS_BESIDE;
     return Math.max(STORE_MIN, Math.min(wanted, left));
+  }
+
+  /** The heap for the index of log entries that are kept for other replicas. */
+  public long keptLogHeap() {
+    return machine.heapBytes / KEPT_LOG_HEAP_SHARE;
   }
 
   /** The partition settings, with derived values filled in. */

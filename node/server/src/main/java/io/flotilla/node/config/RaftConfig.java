@@ -36,9 +36,12 @@ import java.util.List;
  *     or behind. Default 10 s. Raise it if leaderships move too often; lower it to balance load
  *     sooner after a restart.
  * @param logKeepBytes Bytes of each group's Raft log that are kept for a replica that is down or
- *     behind. A replica that missed more is rebuilt from a peer. 0 = only what is not yet durable
- *     in the store. Default 128 MiB. Raise it to catch up from the log after longer outages; it
- *     costs disk space for each group while a replica is down.
+ *     behind, even on a full disk and after a restart. Fewer if the entries are so small that they
+ *     would take an eighth of the heap. Default 128 MiB. Lower it on small disks with many groups.
+ * @param logKeepBytesMax Bytes that all Raft logs of the node together may keep beyond {@code
+ *     raft.log-keep-bytes}. They are freed before publishing would be refused. A replica that
+ *     missed more is rebuilt from a peer. 0 = only what a running rebuild needs. Default: a tenth
+ *     of the disk. Raise it to catch up from the log after longer outages.
  * @param rebuildsMax Maximum number of this node's replicas that are rebuilt at the same time; the
  *     others wait. Default 2. Raise it on nodes with many small partitions.
  * @param rebuildBytesPerSecond Bytes per second that all rebuilds of this node together read from
@@ -50,6 +53,8 @@ import java.util.List;
  *     stop_grace_period}, {@code terminationGracePeriodSeconds}) must allow 15 s more.
  * @param cacheBytes heap that the entries of all groups' logs may take together, from {@link
  *     MemoryPlan}; not a key of its own. 0 = no shared limit
+ * @param keptHeapBytes heap for the index of entries that are kept for other replicas, from {@link
+ *     MemoryPlan}; not a key of its own
  */
 public record RaftConfig(
     String host,
@@ -62,10 +67,15 @@ public record RaftConfig(
     Duration checkpointInterval,
     Duration balanceHold,
     long logKeepBytes,
+    long logKeepBytesMax,
     int rebuildsMax,
     long rebuildBytesPerSecond,
     Duration stopWaitMax,
-    long cacheBytes) {
+    long cacheBytes,
+    long keptHeapBytes) {
+
+  /** The value of {@link #logKeepBytesMax} if it is not set. */
+  static final long TENTH_OF_DISK = -1;
 
   /** The maximum bytes that Raft adds to an entry's data. */
   private static final int ENTRY_OVERHEAD = 64 << 10;
@@ -83,15 +93,15 @@ public record RaftConfig(
 
   /** Returns a copy with another listen address. */
   public RaftConfig at(String otherHost, int otherPort) {
-    return with(otherHost, otherPort, cacheBytes);
+    return with(otherHost, otherPort, cacheBytes, keptHeapBytes);
   }
 
-  /** Returns a copy with another cache size. */
-  public RaftConfig withCacheBytes(long bytes) {
-    return with(host, port, bytes);
+  /** Returns a copy with other limits for the heap. */
+  public RaftConfig withHeap(long cache, long kept) {
+    return with(host, port, cache, kept);
   }
 
-  private RaftConfig with(String otherHost, int otherPort, long otherCacheBytes) {
+  private RaftConfig with(String otherHost, int otherPort, long cache, long kept) {
     return new RaftConfig(
         otherHost,
         otherPort,
@@ -103,10 +113,17 @@ public record RaftConfig(
         checkpointInterval,
         balanceHold,
         logKeepBytes,
+        logKeepBytesMax,
         rebuildsMax,
         rebuildBytesPerSecond,
         stopWaitMax,
-        otherCacheBytes);
+        cache,
+        kept);
+  }
+
+  /** {@link #logKeepBytesMax} on a disk of this size. */
+  public long logBudget(long diskBytes) {
+    return logKeepBytesMax == TENTH_OF_DISK ? diskBytes / 10 : logKeepBytesMax;
   }
 
   /** The heartbeat interval of an idle leader. */

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +34,7 @@ public final class DiskGuard implements AutoCloseable {
   private final TaskThread thread =
       new TaskThread("flotilla-disk", "could not check disk space; keeping the last state");
   private volatile DiskStatus status;
+  private LongSupplier keptLogBytes = () -> 0;
 
   /**
    * Checks the disk once before it returns, and deletes the reserve file if startup needs the
@@ -54,8 +56,9 @@ public final class DiskGuard implements AutoCloseable {
     }
   }
 
-  /** Starts polling. */
-  public void start() {
+  /** Starts polling, also for {@link DiskStatus#keptLogBytes}. */
+  public void start(LongSupplier keptLog) {
+    keptLogBytes = keptLog;
     thread.repeat(Duration.ZERO, CHECK_INTERVAL, this::check);
   }
 
@@ -96,7 +99,8 @@ public final class DiskGuard implements AutoCloseable {
     if (worst == null) {
       throw new IOException("none of " + folders + " exists");
     }
-    return worst;
+    boolean oneDisk = disks.values().stream().distinct().count() == 1;
+    return oneDisk ? worst.withKeptLog(keptLogBytes.getAsLong()) : worst;
   }
 
   private static long spare(DiskStatus disk) {

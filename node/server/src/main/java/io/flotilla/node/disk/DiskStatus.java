@@ -10,10 +10,29 @@ import io.flotilla.node.config.DiskConfig;
  * @param totalBytes the disk's size
  * @param rejectBelow free bytes below which writes are currently rejected. For a full disk, the
  *     free bytes at which writes are accepted again
+ * @param keptLogBytes the bytes of Raft logs that are purged before writes would be rejected
  */
-public record DiskStatus(DiskLevel state, long freeBytes, long totalBytes, long rejectBelow) {
+public record DiskStatus(
+    DiskLevel state, long freeBytes, long totalBytes, long rejectBelow, long keptLogBytes) {
+
+  /** For callers that monitor no disk. */
+  public static final DiskStatus UNLIMITED =
+      new DiskStatus(DiskLevel.NORMAL, 1L << 60, 1L << 60, 0);
 
   private static final long MIB = 1 << 20;
+
+  public DiskStatus(DiskLevel state, long freeBytes, long totalBytes, long rejectBelow) {
+    this(state, freeBytes, totalBytes, rejectBelow, 0);
+  }
+
+  DiskStatus withKeptLog(long bytes) {
+    return new DiskStatus(state, freeBytes, totalBytes, rejectBelow, bytes);
+  }
+
+  /** Whether half of the space is gone that was left when the disk began to count as full. */
+  public boolean isNearlyExhausted() {
+    return freeBytes < rejectBelow / 3;
+  }
 
   /** Maps free disk space to a state, with hysteresis, so that a disk at a limit does not flap. */
   static DiskStatus of(DiskConfig config, DiskLevel before, long free, long total) {

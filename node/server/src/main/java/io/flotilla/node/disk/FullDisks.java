@@ -48,7 +48,7 @@ public final class FullDisks {
     DiskStatus disk = node == self ? own.get() : reported.get(node);
     return disk == null || disk.totalBytes() == 0
         ? Long.MAX_VALUE
-        : Math.max(0, disk.freeBytes() - disk.rejectBelow());
+        : Math.max(0, disk.freeBytes() + disk.keptLogBytes() - disk.rejectBelow());
   }
 
   /** Whether the node's disk is too full for writes. */

@@ -44,6 +44,7 @@ public final class PeerReports {
         .setFreeBytes(disk.freeBytes())
         .setTotalBytes(disk.totalBytes())
         .setRejectBelowBytes(disk.rejectBelow())
+        .setKeptLogBytes(disk.keptLogBytes())
         .build();
   }
 
@@ -61,7 +62,8 @@ public final class PeerReports {
             disk.getFull() ? DiskLevel.FULL : DiskLevel.NORMAL,
             disk.getFreeBytes(),
             disk.getTotalBytes(),
-            disk.getRejectBelowBytes()));
+            disk.getRejectBelowBytes(),
+            disk.getKeptLogBytes()));
     return true;
   }
 

@@ -169,6 +169,20 @@ final class NodeMetrics {
 
   static final List<Row> RAFT =
       List.of(
+          gauge(
+              "flotilla_raft_log_kept_bytes",
+              "Bytes of Raft logs that this node keeps for other replicas, beyond"
+                  + " raft.log-keep-bytes. They are freed when the disk needs the space.",
+              node -> node.of.raft().logPurge().extraBytes()),
+          gauge(
+              "flotilla_raft_log_budget_used_ratio",
+              "Used share of this node's disk or heap budget for kept Raft logs, 0 to 1. Near 1,"
+                  + " replicas that are away will need a rebuild.",
+              node -> node.of.raft().logPurge().budgetUsed()),
+          counter(
+              "flotilla_raft_received_bytes_total",
+              "Bytes of Raft entries that leaders have sent to this node, repeats included.",
+              node -> node.of.raft().receivedBytes()),
           counter(
               "flotilla_raft_elections_total",
               "Elections in which replicas on this node were candidates, won or not.",

@@ -32,7 +32,7 @@ final class Quarantine {
 
   private final LongFunction<@Nullable Replica> replicas;
   private final LongFunction<Applied> applied;
-  private final PurgeLimit purgeLimit;
+  private final LogPurge logPurge;
   private final Rebuilds rebuilds;
   private final RaftListener listener;
   private final Map<Long, List<String>> peers = new ConcurrentHashMap<>();
@@ -44,12 +44,12 @@ final class Quarantine {
   Quarantine(
       LongFunction<@Nullable Replica> replicas,
       LongFunction<Applied> applied,
-      PurgeLimit purgeLimit,
+      LogPurge logPurge,
       Rebuilds rebuilds,
       RaftListener listener) {
     this.replicas = replicas;
     this.applied = applied;
-    this.purgeLimit = purgeLimit;
+    this.logPurge = logPurge;
     this.rebuilds = rebuilds;
     this.listener = listener;
   }
@@ -83,14 +83,14 @@ final class Quarantine {
       return CompletableFuture.completedFuture(null);
     }
     // Keep the entries applied from now on: they must be replayed on the rebuilt rows.
-    purgeLimit.hold(group, TOKEN, 0, HOLD_MAX);
+    logPurge.hold(group, TOKEN, 0, HOLD_MAX);
     long index = applied.apply(group).index();
-    purgeLimit.hold(group, TOKEN, index, HOLD_MAX);
+    logPurge.hold(group, TOKEN, index, HOLD_MAX);
     return rebuilds.begin(group, from, index, "events on disk are damaged").thenAccept(at -> {});
   }
 
   private void end(long group, @Nullable Replica replica) {
-    purgeLimit.hold(group, TOKEN, 0, Duration.ZERO);
+    logPurge.hold(group, TOKEN, 0, Duration.ZERO);
     peers.remove(group);
     if (replica != null) {
       replica.quarantined(false);

@@ -73,7 +73,7 @@ public final class RaftHost implements AutoCloseable {
   private final DurableIndexWriter durableIndexes;
   private final RaftGroupRemovals removals;
   private final Checkpoints checkpoints;
-  private final PurgeLimit purgeLimit;
+  private final LogPurge logPurge;
   private final RebuildSwitch rebuildSwitch;
   private final Rebuilds rebuilds;
   private final Quarantine quarantine;
@@ -82,6 +82,7 @@ public final class RaftHost implements AutoCloseable {
   private final ClosedRaftGroupInterceptor closedGroups = new ClosedRaftGroupInterceptor();
   private final RaftGroupUuids ids = new RaftGroupUuids();
   private final RaftGroupLifecycle lifecycle;
+  private final ApplyBacklogInterceptor backlog;
   private final RaftTls tls;
   private final IdentityCheck identity;
   private final DivergenceCheck divergence;
@@ -110,14 +111,19 @@ public final class RaftHost implements AutoCloseable {
     this.listener = listener;
     this.leaderWatch = new LeaderWatch(addresses);
     this.properties = RatisSettings.of(config, dir.toFile());
-    this.purgeLimit = new PurgeLimit(config.logKeepBytes());
     this.lifecycle =
         new RaftGroupLifecycle(this::server, clientId, ids, closedGroups, replicas::get);
     this.groups = RatisSettings.groups(dir.toFile()).toPath();
     this.rebuildSwitch = new RebuildSwitch(store, groups, lifecycle, listener);
     this.rebuilds = new Rebuilds(config, store, rebuildSwitch);
-    this.quarantine = new Quarantine(replicas::get, this::applied, purgeLimit, rebuilds, listener);
+    this.logPurge = new LogPurge(config, listener, replicas.values(), rebuildSwitch);
+    this.quarantine = new Quarantine(replicas::get, this::applied, logPurge, rebuilds, listener);
     this.durableIndexes = new DurableIndexWriter(dir, this::server, ids, replicas.keySet());
+    this.backlog =
+        new ApplyBacklogInterceptor(
+            id -> isOpen(id) ? DivisionState.progress(server(), id) : null,
+            () -> RatisSettings.segmentBytes(config, replicas.size()),
+            () -> listener.disk().isNearlyExhausted());
     rebuilds.dropLeftovers();
     SingleCopyRecovery.finish(groups, store, peerId);
     RaftLogFiles.finishDiscards(store, groups);
@@ -134,9 +140,7 @@ public final class RaftHost implements AutoCloseable {
                       new IdentityInterceptor(identity, divergence, this::isOpen),
                       closedGroups,
                       new VoteInterceptor(this::server, listener::votesFrom),
-                      new ApplyBacklogInterceptor(
-                          id -> isOpen(id) ? DivisionState.progress(server(), id) : null,
-                          () -> RatisSettings.segmentBytes(config, replicas.size())),
+                      backlog,
                       id -> DivisionState.flushedIndex(server(), id),
                       leaderWatch.filter(),
                       tls))
@@ -150,15 +154,14 @@ public final class RaftHost implements AutoCloseable {
 
     this.members = new RaftMembership(server, ids, clientId);
     this.removals = new RaftGroupRemovals(store, durableIndexes);
-    this.checkpoints = new Checkpoints(config, store, this, removals);
+    this.checkpoints = new Checkpoints(config, store, adapters.values(), logPurge, removals);
   }
 
   private StateMachineAdapter adapter(RaftGroupId id, LongFunction<StateMachine> opener) {
     ids.opened(id);
     long group = RaftGroupIds.fromRatis(id);
     long committed = durableIndexes.takeCommitted(group);
-    var adapter =
-        new StateMachineAdapter(group, store, opener, listener, purgeLimit, rebuilds, committed);
+    var adapter = new StateMachineAdapter(group, store, opener, listener, rebuilds, committed);
     adapters.put(group, adapter);
     identity.learnRecoveries(recoveries(RaftGroupIds.METADATA));
     return adapter;
@@ -313,34 +316,14 @@ public final class RaftHost implements AutoCloseable {
     LOG.info("group removed raftGroup={}", group);
   }
 
-  /** Each group's last entry that was committed to the store, durable or not. */
-  Map<Long, Applied> storedByGroup() {
-    Map<Long, Applied> stored = new ConcurrentHashMap<>();
-    adapters.forEach((group, adapter) -> stored.put(group, adapter.stored()));
-    return stored;
+  /** Knows how much of the logs is kept for other replicas. */
+  public LogPurge logPurge() {
+    return logPurge;
   }
 
-  /** Notifies the groups that these entries are durable, and lets them purge their logs. */
-  void durable(Map<Long, Applied> durable, long gapMin) {
-    durable.forEach(
-        (group, at) -> {
-          StateMachineAdapter adapter = adapters.get(group);
-          if (adapter != null) {
-            adapter.durable(at);
-          }
-        });
-    purge(gapMin);
-  }
-
-  /** Purges the log of each group whose last purge is at least {@code gapMin} entries behind. */
-  void purge(long gapMin) {
-    adapters.forEach(
-        (group, adapter) -> {
-          Replica replica = replicas.get(group);
-          if (replica != null && adapter.snapshotGap() >= gapMin) {
-            replica.purge();
-          }
-        });
+  /** The bytes of all entries that leaders have sent to this process. */
+  public long receivedBytes() {
+    return backlog.receivedBytes();
   }
 
   /** Flushes the store now, as a checkpoint does. */
@@ -369,7 +352,7 @@ public final class RaftHost implements AutoCloseable {
 
   /** Keeps the group's log from an index on, for a replica that is rebuilt from this node. */
   public void holdLog(long group, long token, long index, Duration atMost) {
-    purgeLimit.hold(group, token, index, atMost);
+    logPurge.hold(group, token, index, atMost);
   }
 
   /** Knows which local replicas have diverged. */

@@ -28,7 +28,6 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.protocol.exceptions.LeaderNotReadyException;
 import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
 import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
@@ -47,7 +46,6 @@ import org.slf4j.LoggerFactory;
 public final class Replica {
 
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
-  private static final long PURGE_TIMEOUT_MS = 60_000;
   private static final long BEHIND_ENTRIES_MAX = 16;
   private static final int SILENT_TIMEOUTS_MAX = 4;
 
@@ -359,28 +357,13 @@ public final class Replica {
     }
   }
 
-  /** Makes Ratis take the adapter's snapshot, which writes nothing, and purge the log up to it. */
-  void purge() {
-    var unused =
-        server
-            .snapshotManagementAsync(
-                SnapshotManagementRequest.newCreate(
-                    clientId, server.getId(), id, CallIds.next(), PURGE_TIMEOUT_MS, 1))
-            .whenComplete(
-                (reply, fault) -> {
-                  if (fault != null) {
-                    LOG.debug("purge was postponed raftGroup={}", group, fault);
-                  }
-                });
-  }
-
   private @Nullable DivisionInfo info() {
     RaftServer.Division division = division();
     return division == null ? null : division.getInfo();
   }
 
   /** Ratis' state of this replica; null while the group is not open here. */
-  private RaftServer.@Nullable Division division() {
+  RaftServer.@Nullable Division division() {
     try {
       return server.getDivision(id);
     } catch (IOException e) {

@@ -55,11 +55,10 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaTerms
   private final Store store;
   private final LongFunction<StateMachine> opener;
   private final RaftListener listener;
-  private final PurgeLimit purgeLimit;
   private final Rebuilds rebuilds;
   private final ReplicaTerms leaderTerms;
   private final PendingProposals proposals = new PendingProposals();
-  private @Nullable Path logFolder;
+  private volatile @Nullable Path logFolder;
 
   private @Nullable StateMachine machine;
   private @Nullable EntryEviction eviction;
@@ -72,7 +71,6 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaTerms
       Store store,
       LongFunction<StateMachine> opener,
       RaftListener listener,
-      PurgeLimit purgeLimit,
       Rebuilds rebuilds,
       long committedBefore) {
     this.leaderTerms = new ReplicaTerms(group, store, committedBefore);
@@ -80,7 +78,6 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaTerms
     this.store = store;
     this.opener = opener;
     this.listener = listener;
-    this.purgeLimit = purgeLimit;
     this.rebuilds = rebuilds;
     open();
   }
@@ -198,41 +195,37 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaTerms
     return at.getTerm() == 0 ? Applied.NONE : new Applied(at.getTerm(), at.getIndex());
   }
 
-  /**
-   * Records that the store is flushed up to this entry. A value from before a rebuild may be older,
-   * and is then ignored.
-   */
+  long group() {
+    return group;
+  }
+
+  /** Records that the store is flushed up to this entry. */
   void durable(Applied at) {
-    if (at.index() > durable.index()) {
-      durable = at;
-    }
-  }
-
-  /** How many entries the last snapshot is behind the last durable entry. */
-  long snapshotGap() {
-    return durable.index() - snapshot.getIndex();
+    durable = at;
   }
 
   /**
-   * Returns the index up to which the log is purged; see {@link PurgeLimit}. Returns no index while
-   * the store has nothing of the group. An idle group's only entry lists its members, and they are
-   * recorded nowhere else.
+   * The last index that is durable in the store; negative if the store has nothing of the group.
    */
-  @Override
-  public long takeSnapshot() throws java.io.IOException {
+  long durableIndex() {
+    Applied at = durable;
+    return at.term() == 0 ? RaftLog.INVALID_LOG_INDEX : at.index();
+  }
+
+  /**
+   * Purges the log up to a durable index, unless that is negative. Ratis' snapshot request would do
+   * the same, but a joining replica rejects it, however much it replays.
+   */
+  void purge(RaftLog log, long index) {
     Path folder = logFolder;
-    if (folder == null || durable.term() == 0) {
-      return RaftLog.INVALID_LOG_INDEX;
+    TermIndex at = index < 0 ? null : log.getTermIndex(index);
+    if (folder != null && at != null) {
+      if (index > snapshot.getIndex()) {
+        snapshot = at;
+      }
+      PurgedFiles.freeLater(folder, index);
+      var unused = log.purge(index); // A failure arrives in notifyLogFailed.
     }
-    RaftServer.Division division = getServer().join().getDivision(getGroupId());
-    long index = purgeLimit.last(group, division, folder, durable.index());
-    TermIndex at = index > snapshot.getIndex() ? division.getRaftLog().getTermIndex(index) : null;
-    if (at == null) {
-      return RaftLog.INVALID_LOG_INDEX;
-    }
-    snapshot = at;
-    PurgedFiles.freeLater(folder, index);
-    return index;
   }
 
   /**

@@ -50,6 +50,15 @@ public final class RaftConfigs {
   /** A file holds four of the largest entries. */
   static RaftConfig of(
       Duration electionMin, Duration electionMax, long logKeepBytes, int entryBytesMax) {
+    return of(electionMin, electionMax, logKeepBytes, 0, entryBytesMax);
+  }
+
+  private static RaftConfig of(
+      Duration electionMin,
+      Duration electionMax,
+      long logKeepBytes,
+      long budget,
+      int entryBytesMax) {
     return new RaftConfig(
         "127.0.0.1",
         1,
@@ -61,10 +70,17 @@ public final class RaftConfigs {
         Duration.ofHours(1),
         Duration.ofSeconds(10),
         logKeepBytes,
+        budget,
         2,
         0,
         Duration.ZERO,
-        0);
+        0,
+        Long.MAX_VALUE);
+  }
+
+  /** Only the node's budget keeps entries for other replicas. */
+  static RaftConfig withBudget(long bytes) {
+    return of(Duration.ofMillis(900), Duration.ofMillis(1600), 0, bytes, 64 << 10);
   }
 
   /** A new process of a peer, in the cluster that all tests share. */

@@ -313,6 +313,7 @@ class RaftHostTest {
     write(leader, 60);
     long grown = logBytes();
     nodes.forEach(node -> node.host.checkpoint());
+    nodes.forEach(node -> node.host.logPurge().run());
 
     nodes.add(open(addresses.get(Integer.parseInt(dead.host.peerId().substring(0, 1)) - 1)));
     assertThat(grown).isGreaterThan(60 * (32L << 10));
@@ -334,6 +335,7 @@ class RaftHostTest {
     write(leader(), 60);
     for (Node node : nodes) {
       node.host.checkpoint();
+      node.host.logPurge().run();
     }
     ClusterNode address = addresses.get(Integer.parseInt(dead.host.peerId().substring(0, 1)) - 1);
     nodes.add(open(address));

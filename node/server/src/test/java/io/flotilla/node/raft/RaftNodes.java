@@ -8,6 +8,7 @@ import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
+import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.model.RaftGroupChunk;
 import io.flotilla.node.model.RaftGroupTotals;
 import io.flotilla.node.raft.disk.AppliedRow;
@@ -78,6 +79,8 @@ public final class RaftNodes implements AutoCloseable {
     public final RaftHost host;
     final AddressBook addresses;
     volatile long votesFrom = -1;
+    volatile DiskStatus disk = DiskStatus.UNLIMITED;
+    volatile List<String> wanted = List.of();
 
     /** The node applies no entry while a test holds this lock. */
     final Object applying = new Object();
@@ -104,6 +107,16 @@ public final class RaftNodes implements AutoCloseable {
                 @Override
                 public long votesFrom(long group) {
                   return votesFrom;
+                }
+
+                @Override
+                public DiskStatus disk() {
+                  return disk;
+                }
+
+                @Override
+                public List<String> wantedMembers(long group) {
+                  return wanted;
                 }
               },
               NodeSecurity.none());

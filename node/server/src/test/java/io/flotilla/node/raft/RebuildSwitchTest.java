@@ -178,12 +178,4 @@ class RebuildSwitchTest {
     assertThat(store.get(Table.METADATA, KEY)).containsExactly(1);
     assertThat(names()).hasSize(4);
   }
-
-  @Test
-  void theNewestFilesOfALogAreKept() throws IOException {
-    assertThat(RaftLogFiles.lastBehind(current, 0)).isEqualTo(15);
-    assertThat(RaftLogFiles.lastBehind(current, 100)).isEqualTo(15);
-    assertThat(RaftLogFiles.lastBehind(current, 101)).isEqualTo(10);
-    assertThat(RaftLogFiles.lastBehind(current, 201)).isNegative();
-  }
 }

@@ -78,6 +78,17 @@ public final class RaftGroupFolders {
     return damaged;
   }
 
+  /**
+   * Shortens each log to {@code keepBytes}, as far as the store has applied it. A start reads all
+   * logs twice, which would take minutes for what was kept during another node's outage.
+   */
+  public void deleteApplied(Store store, long keepBytes) throws IOException {
+    for (var applied : applied(store).entrySet()) {
+      Path log = folder(applied.getKey()).resolve("current");
+      RaftLogFiles.deleteApplied(log, applied.getValue(), keepBytes);
+    }
+  }
+
   /** The size of the largest entry that {@link #damaged} has read. */
   public int largestEntry() {
     return largestEntry;

@@ -9,13 +9,8 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,7 +18,7 @@ import org.slf4j.LoggerFactory;
 public final class RaftLogFiles {
 
   /** Ratis' file names: a closed segment has its first and last index, the open one its first. */
-  private static final Pattern CLOSED = Pattern.compile("log_\\d+-(\\d+)");
+  private static final Pattern CLOSED = Pattern.compile("log_\\d+-\\d+");
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftLogFiles.class);
   private static final String OPEN = "log_inprogress_";
@@ -83,29 +78,24 @@ public final class RaftLogFiles {
   }
 
   /**
-   * The last index that may be purged while the newest files keep at least {@code keepBytes}.
-   * Returns INVALID_LOG_INDEX if all files are needed. Files may be created or deleted
-   * concurrently.
+   * Deletes the oldest files of a closed log, as long as their entries are applied and the newer
+   * files have at least {@code keepBytes}.
    */
-  public static long lastBehind(Path folder, long keepBytes) throws IOException {
-    NavigableMap<Long, Path> closed = new TreeMap<>();
-    long kept = 0;
-    try (Stream<Path> files = Files.list(folder)) {
-      for (Path file : (Iterable<Path>) files::iterator) {
-        Matcher name = CLOSED.matcher(file.getFileName().toString());
-        if (name.matches()) {
-          closed.put(Long.parseLong(name.group(1)), file);
-        } else if (file.getFileName().toString().startsWith(OPEN)) {
-          kept += file.toFile().length();
-        }
+  static void deleteApplied(Path folder, long applied, long keepBytes) throws IOException {
+    List<SegmentFile> files = SegmentFile.in(folder);
+    long newer = files.stream().mapToLong(file -> file.path().toFile().length()).sum();
+    int deleted = 0;
+    for (SegmentFile file : files) {
+      newer -= Files.size(file.path());
+      // The last file stays even in a damaged log, because an empty log would pass as rebuilt.
+      if (file.open() || file.end() >= applied || newer < Math.max(1, keepBytes)) {
+        break;
       }
+      Files.delete(file.path());
+      deleted++;
     }
-    for (Map.Entry<Long, Path> file : closed.descendingMap().entrySet()) {
-      if (kept >= keepBytes) {
-        return file.getKey();
-      }
-      kept += file.getValue().toFile().length();
+    if (deleted > 0) {
+      DurableFiles.syncFolder(folder);
     }
-    return RaftLog.INVALID_LOG_INDEX;
   }
 }

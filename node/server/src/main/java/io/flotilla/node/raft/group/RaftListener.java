@@ -1,5 +1,8 @@
 package io.flotilla.node.raft.group;
 
+import io.flotilla.node.disk.DiskStatus;
+import java.util.List;
+
 /** Is notified of changes of this node's Raft roles, on Ratis threads that must not be blocked. */
 public interface RaftListener {
 
@@ -24,6 +27,16 @@ public interface RaftListener {
   /** The index that the local log must reach before the replica may vote; -1 = no minimum. */
   default long votesFrom(long group) {
     return -1;
+  }
+
+  /** The peer ids that the group should have, according to the metadata. */
+  default List<String> wantedMembers(long group) {
+    return List.of();
+  }
+
+  /** The disk that the logs must not fill. */
+  default DiskStatus disk() {
+    return DiskStatus.UNLIMITED;
   }
 
   /** The group's local replica belongs to another history. Its readers must be closed. */

@@ -5,9 +5,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -23,7 +26,10 @@ import org.jspecify.annotations.Nullable;
  * Backpressure for a follower that applies entries more slowly than it receives them. Ratis 3.3.0
  * keeps each entry on the heap until it is applied, without a limit. This class stops reading a
  * leader's stream while too many of its bytes wait to be applied. Heartbeats have their own stream,
- * and continue. Thread-safe.
+ * and continue.
+ *
+ * <p>It also pauses a replay before it fills the disk. Other entries pass, because they may delete
+ * events. Thread-safe.
  */
 public final class ApplyBacklogInterceptor implements ServerInterceptor {
 
@@ -33,6 +39,13 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
   /** About the heap that an entry takes besides its bytes. */
   private static final int ENTRY_OVERHEAD_BYTES = 512;
 
+  /** A request is part of a replay if it is this large, and this far behind the commit index. */
+  private static final int REPLAY_BYTES_MIN = 32 << 10;
+
+  private static final int REPLAY_ENTRIES_MIN = 32;
+
+  private final LongAdder received = new LongAdder();
+  private final BooleanSupplier noRoom;
   private final Function<RaftGroupId, @Nullable Progress> progress;
   private final LongSupplier bytesMax;
 
@@ -42,11 +55,20 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
   /**
    * @param progress of a group's local replica; null if it is not open
    * @param bytesMax the unapplied bytes of one stream above which it is paused
+   * @param noRoom whether the disk is too full for a replay
    */
   public ApplyBacklogInterceptor(
-      Function<RaftGroupId, @Nullable Progress> progress, LongSupplier bytesMax) {
+      Function<RaftGroupId, @Nullable Progress> progress,
+      LongSupplier bytesMax,
+      BooleanSupplier noRoom) {
     this.progress = progress;
     this.bytesMax = bytesMax;
+    this.noRoom = noRoom;
+  }
+
+  /** The bytes of all requests with entries, repeated ones included. */
+  public long receivedBytes() {
+    return received.sum();
   }
 
   @Override
@@ -80,6 +102,7 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
   private final class Backlog {
     private final NavigableMap<Long, Integer> sizeByIndex = new TreeMap<>();
     private long bytes;
+    private boolean replays;
     private @Nullable RaftGroupId group;
 
     synchronized void add(AppendEntriesRequestProto append) {
@@ -90,6 +113,16 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
         sizeByIndex.put(entry.getIndex(), size);
         bytes += size;
       }
+      received.add(append.getSerializedSize());
+      // The request's own commit index ends at its last entry.
+      long committed =
+          append.getCommitInfosList().stream()
+              .mapToLong(CommitInfoProto::getCommitIndex)
+              .max()
+              .orElse(0);
+      replays =
+          append.getSerializedSize() >= REPLAY_BYTES_MIN
+              && committed - sizeByIndex.lastKey() >= REPLAY_ENTRIES_MIN;
     }
 
     synchronized boolean isFull() {
@@ -98,6 +131,9 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
         return false;
       }
       forget(sizeByIndex.headMap(now.applied(), true));
+      if (replays && noRoom.getAsBoolean()) {
+        return true;
+      }
       // With nothing to apply, the replica needs the next message for its commit index.
       return bytes > bytesMax.getAsLong() && now.applied() < now.committed();
     }

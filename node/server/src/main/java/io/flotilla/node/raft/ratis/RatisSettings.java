@@ -100,7 +100,7 @@ public final class RatisSettings {
     // If enabled, a follower can acknowledge entries that it never had. That happens when an append
     // that is still being written is resent with more entries after a broken connection.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(p, false);
-    // Purge whole segments, exactly as far as PurgeLimit allows.
+    // Purge whole segments, exactly as far as LogPurge allows.
     RaftServerConfigKeys.Log.setPurgeGap(p, 1);
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(p, true);
     // Ratis must not send snapshots, because all groups share the store's files.

@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
@@ -84,6 +85,7 @@ final class BlobCollector {
   private final WriteOptions write;
   private final CompactRangeOptions compaction;
   private final int filesMax;
+  private final LongSupplier reclaimableBytes;
   private final BooleanSupplier closed;
   private boolean ended; // whether the last step ran to completion
   // The state when the last step started. If it is unchanged, another step is useless.
@@ -97,7 +99,6 @@ final class BlobCollector {
 
   /**
    * @param noWrites a lock that excludes all other writers
-   * @param filesMax small files are merged while there are more files than this
    */
   BlobCollector(
       RocksDB database,
@@ -106,9 +107,10 @@ final class BlobCollector {
       Lock noWrites,
       WriteOptions write,
       CompactRangeOptions compaction,
-      int filesMax,
+      RocksSettings settings,
       BooleanSupplier closed) {
-    this.filesMax = filesMax;
+    this.filesMax = settings.blobFilesMax();
+    this.reclaimableBytes = settings.reclaimableBytes();
     this.database = database;
     this.table = table;
     this.directory = directory;
@@ -138,7 +140,8 @@ final class BlobCollector {
     FileStore disk = Files.getFileStore(directory);
     long free = disk.getUsableSpace();
     long room = Math.min(free / 4, Math.max(STEP_BYTES, all / STEP_SHARE));
-    int share = free < disk.getTotalSpace() / SHORT ? SHARE_WHEN_SHORT : SHARE;
+    boolean isShort = free + reclaimableBytes.getAsLong() < disk.getTotalSpace() / SHORT;
+    int share = isShort ? SHARE_WHEN_SHORT : SHARE;
     long garbage = database.getLongProperty(table, "rocksdb.live-blob-file-garbage-size");
     boolean changed = Math.abs(garbage - garbageThen) > (foundThen ? 0 : all / CHANGE_SHARE);
     if (garbage >= Math.max(GARBAGE_MIN, share == SHARE ? all / GARBAGE_SHARE_MIN : 0)

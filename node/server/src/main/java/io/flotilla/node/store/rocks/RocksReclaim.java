@@ -115,7 +115,7 @@ final class RocksReclaim {
       ReferenceCount uses,
       Lock noWrites,
       WriteOptions write,
-      int blobFilesMax) {
+      RocksSettings settings) {
     this.database = database;
     this.handles = handles;
     this.uses = uses;
@@ -139,7 +139,7 @@ final class RocksReclaim {
             noWrites,
             write,
             options,
-            blobFilesMax,
+            settings,
             () -> closed);
     thread.repeat(CHECK_INTERVAL, CHECK_INTERVAL, this::reclaimDue);
   }

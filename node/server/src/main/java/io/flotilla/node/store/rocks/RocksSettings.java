@@ -1,5 +1,7 @@
 package io.flotilla.node.store.rocks;
 
+import java.util.function.LongSupplier;
+
 /**
  * The memory that RocksDB may use, for all tables of a node together.
  *
@@ -9,15 +11,20 @@ package io.flotilla.node.store.rocks;
  *     means fewer and bigger files, and more to replay from the Raft log after a crash
  * @param openFilesMax maximum number of open files. If too small, files are reopened repeatedly
  * @param blobFilesMax small blob files are merged while there are more blob files than this
+ * @param reclaimableBytes disk space that others free when it is needed, so it counts as free
  */
 public record RocksSettings(
-    long memoryBytes, long writeBufferBytes, int openFilesMax, int blobFilesMax) {
+    long memoryBytes,
+    long writeBufferBytes,
+    int openFilesMax,
+    int blobFilesMax,
+    LongSupplier reclaimableBytes) {
 
   private static final int OPEN_FILES_DEFAULT = 512;
   private static final int BLOB_FILES_DEFAULT = 32_768;
 
   public RocksSettings(long memoryBytes, long writeBufferBytes, int openFilesMax) {
-    this(memoryBytes, writeBufferBytes, openFilesMax, BLOB_FILES_DEFAULT);
+    this(memoryBytes, writeBufferBytes, openFilesMax, BLOB_FILES_DEFAULT, () -> 0);
   }
 
   public RocksSettings(long memoryBytes, long writeBufferBytes) {
@@ -35,6 +42,10 @@ public record RocksSettings(
               + writeBufferBytes
               + ", and those at least 64 KiB");
     }
+  }
+
+  public RocksSettings withReclaimable(LongSupplier bytes) {
+    return new RocksSettings(memoryBytes, writeBufferBytes, openFilesMax, blobFilesMax, bytes);
   }
 
   public static RocksSettings defaults() {

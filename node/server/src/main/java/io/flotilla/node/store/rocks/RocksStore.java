@@ -84,7 +84,7 @@ public final class RocksStore implements Store {
             uses,
             writes.writeLock(),
             options.write,
-            options.settings.blobFilesMax());
+            options.settings);
     this.broken = broken;
   }
 

@@ -11,7 +11,7 @@ class RatisSettingsTest {
 
   @Test
   void theHeapForLogsIsDividedByTheNumberOfGroups() {
-    RaftConfig config = RaftConfig.defaults().withCacheBytes(128 * MIB);
+    RaftConfig config = RaftConfig.defaults().withHeap(128 * MIB, 64 * MIB);
 
     // Two files of each log are in memory at most: the one being written and the last one.
     assertThat(RatisSettings.segmentBytes(config, 0)).isEqualTo(16 * MIB);

@@ -33,7 +33,7 @@ class BlobFileCountTest {
 
   @Test
   void theTinyFilesOfManyFlushesAreMergedAndEveryRowStays() {
-    RocksSettings settings = new RocksSettings(8 * MIB, MIB, 512, 80);
+    RocksSettings settings = new RocksSettings(8 * MIB, MIB, 512, 80, () -> 0);
     try (Store store = RocksStore.open(directory, RocksSettings.defaults(), (what, cause) -> {})) {
       for (int i = 0; i < 85; i++) {
         WriteBatch batch = store.newBatch();

@@ -13,6 +13,12 @@ import org.jspecify.annotations.Nullable;
  * is needed again. Confined to the thread that applies the group's entries.
  */
 public final class EntryEviction {
+
+  /**
+   * A follower that is further behind reads from the files. Small entries are large on the heap.
+   */
+  private static final int UNSENT_ENTRIES_MAX = 1024;
+
   private final RaftServer.Division division;
   private final SegmentedRaftLog log;
   private final SizeInBytes entryBytesMax;
@@ -31,13 +37,13 @@ public final class EntryEviction {
         RaftServerConfigKeys.Log.Appender.bufferByteLimit(division.getRaftServer().getProperties());
   }
 
-  /** Evicts the entries up to this index, except those that a follower still needs. */
+  /** Evicts the entries up to this index, except those that a follower will need soon. */
   public void applied(long index) {
     long last = index;
     long[] unsent = division.getInfo().getFollowerNextIndices();
     if (unsent != null) {
       for (long first : unsent) {
-        last = Math.min(last, first - 1);
+        last = index - first < UNSENT_ENTRIES_MAX ? Math.min(last, first - 1) : last;
       }
     }
     for (next = Math.max(next, log.getStartIndex()); next <= last; next++) {

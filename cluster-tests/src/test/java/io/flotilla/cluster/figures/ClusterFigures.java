@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  *       deleted), {@code idle} (idle clients), {@code topics} (thousands of them), {@code
  *       neighbour} (a quiet topic beside a busy one), {@code topics-kill} and {@code topics-delete}
  *       (a node is killed or a topic is deleted, with thousands of topics), {@code restart} (a
- *       rolling restart under load).
+ *       rolling restart under load), {@code replay} (a node returns after a minute).
  *   <li>The following figures must run alone. {@code grow} adds two nodes and removes two. {@code
  *       watch} measures the cost of metrics, console and traces. {@code drain} empties a node that
  *       holds gigabytes. {@code secure} measures the cost of TLS, tokens and rules. {@code store}
@@ -83,7 +83,9 @@ public final class ClusterFigures {
       return;
     }
     String settings = List.of(args).contains("drain") ? DiskFigures.NO_BALANCING : "";
-    try (TestCluster cluster = TestCluster.of(nodes).with(settings).start()) {
+    TestCluster planned = TestCluster.of(nodes).with(settings);
+    try (TestCluster cluster =
+        (List.of(args).contains("replay") ? planned.withHttp() : planned).start()) {
       cluster.awaitReady();
       ClusterFigures figures = new ClusterFigures(cluster, nodes);
       try {
@@ -104,6 +106,7 @@ public final class ClusterFigures {
         case "kill" -> pausesOnLeaderKill();
         case "start" -> restart();
         case "restart" -> new PauseFigures(cluster).rollingRestart();
+        case "replay" -> new ReplayFigures(cluster).run();
         case "grow" -> new PauseFigures(cluster).growAndShrink();
         case "groups" -> new GroupFigures(cluster).run();
         case "takeover" -> TakeoverFigures.run(cluster);

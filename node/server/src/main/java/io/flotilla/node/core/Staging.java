@@ -11,7 +11,7 @@ import io.flotilla.node.store.WriteBatch;
  */
 public interface Staging {
 
-  /** Deletes all staged rows, including those left by an interrupted run. */
+  /** Deletes the staged rows. Events whose progress is stored are kept for the next attempt. */
   void clear();
 
   /**
@@ -22,6 +22,9 @@ public interface Staging {
    * @throws io.flotilla.node.model.FlotillaException CORRUPT_DATA if the rows are invalid
    */
   void add(Table table, long partition, ByteString block);
+
+  /** Called after the last rows. Fails with CORRUPT_DATA if they do not fit together. */
+  default void verify() {}
 
   /**
    * Adds writes to the batch that replace the live rows with the staged ones. Empties the staging

@@ -44,6 +44,7 @@ public final class PeerRaftGroupSource implements RebuildSource {
             .setMinIndex(pull.minIndex())
             .setToken(pull.token())
             .setAfterChunk(pull.afterChunk())
+            .setPosition(pull.position())
             .build();
     Inbox inbox = new Inbox();
     try {
@@ -67,7 +68,10 @@ public final class PeerRaftGroupSource implements RebuildSource {
     switch (part.getPartCase()) {
       case START -> {
         RaftGroupStart start = part.getStart();
-        sink.started(start.getToken(), new Applied(start.getTerm(), start.getIndex()));
+        sink.started(
+            start.getToken(),
+            new Applied(start.getTerm(), start.getIndex()),
+            start.hasPlan() ? start.getPlan() : null);
       }
       case ROWS -> {
         RaftGroupRows rows = part.getRows();
@@ -81,7 +85,8 @@ public final class PeerRaftGroupSource implements RebuildSource {
       }
       case END -> {
         RaftGroupEnd end = part.getEnd();
-        sink.ended(new RaftGroupTotals(end.getChunks(), end.getBytes(), end.getSum()));
+        sink.ended(
+            new RaftGroupTotals(end.getChunks(), end.getBytes(), end.getSum()), end.getMore());
         return false;
       }
       case PART_NOT_SET ->

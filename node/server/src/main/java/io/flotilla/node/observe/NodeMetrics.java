@@ -184,6 +184,10 @@ final class NodeMetrics {
               "Bytes of Raft entries that leaders have sent to this node, repeats included.",
               node -> node.of.raft().receivedBytes()),
           counter(
+              "flotilla_rebuild_received_bytes_total",
+              "Bytes that this node has copied from other nodes to rebuild its replicas.",
+              node -> node.of.raft().rebuilds().copiedBytes()),
+          counter(
               "flotilla_raft_elections_total",
               "Elections in which replicas on this node were candidates, won or not.",
               node -> RatisMetrics.elections()),

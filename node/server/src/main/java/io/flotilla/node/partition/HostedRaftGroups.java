@@ -35,11 +35,13 @@ final class HostedRaftGroups {
   }
 
   /**
-   * Whether the replica has diverged, or it or the image predates a forced recovery. Thread-safe.
+   * Whether the replica has diverged or is offline for its rebuild, or it or the image predates a
+   * forced recovery. Thread-safe.
    */
   boolean isStopped(long group, MetadataImage image) {
     RaftGroupInfo known = image.group(group);
     return raft.divergence().isStopped(group)
+        || raft.rebuilds().isOffline(group)
         || (known != null && isRecovered(known))
         || image.recoveries() < raft.identity().recoveries();
   }
@@ -64,6 +66,7 @@ final class HostedRaftGroups {
     }
     if (raft.replica(group.group()) != null) {
       raft.copies().reopen(group.group()); // Does nothing if it is open.
+      raft.resumeRebuild(group.group(), group.peers());
       if (!founder || !raft.hasNoConfiguration(group.group())) {
         return;
       }

@@ -11,6 +11,7 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.metrics.TrafficMeters;
+import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.raft.RaftHost;
@@ -98,7 +99,9 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     this.config = config;
     this.limits = limits;
     this.wanted = wanted;
-    this.exports = new RaftGroupExports(raft, store, wanted);
+    this.exports =
+        new RaftGroupExports(
+            raft, store, wanted, () -> disks.spareBytes(NodeIdentity.nodeIdOf(raft.peerId())));
     this.tails = new TailCache(config.tailCacheBytes(), time);
     this.blocks = BlockCache.forHeap(time);
     this.nodeInFlight = new Slots(config.nodeInFlightBytesMax());
@@ -209,7 +212,8 @@ public final class PartitionSet implements LogListener, AutoCloseable {
 
   /** The log ends of the local replicas of a group's partitions. */
   public List<LogEnd> ends(long group) {
-    if (raft.divergence().isStopped(group)) { // Its partitions are closed.
+    // The partitions of such replicas are closed.
+    if (raft.divergence().isStopped(group) || raft.rebuilds().isOffline(group)) {
       return CarriedPartitions.by(group, store).stream()
           .map(id -> LogEnd.of(new LogReader(store, id), id))
           .toList();
@@ -277,6 +281,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     if (!closed) {
       raft.copies().reopen(RaftGroupIds.METADATA); // Does nothing if it is open.
     }
+    exports.endIfDiskFills();
     before = MetadataImage.EMPTY;
     reconcile();
     if (!closed && before.revision() > 0) {

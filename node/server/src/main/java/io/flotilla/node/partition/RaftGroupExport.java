@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.log.CarriedPartitions;
+import io.flotilla.node.core.log.CopyPlans;
 import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -11,27 +12,42 @@ import io.flotilla.node.model.RaftGroupChunk;
 import io.flotilla.node.model.RaftGroupTotals;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.history.LeaderTermRows;
+import io.flotilla.node.raft.history.LeaderTerms;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.RowBlock;
 import io.flotilla.node.store.Snapshot;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
+import io.flotilla.proto.state.v1.CopyPlan;
+import io.flotilla.proto.state.v1.CopyPosition;
+import io.flotilla.proto.state.v1.PartitionPlan;
+import io.flotilla.proto.state.v1.PartitionPosition;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A snapshot of a Raft group's rows, sent in chunks to a node that rebuilds its replica. An
  * interrupted transfer can resume after any recent chunk. Thread-safe, with one lock. Only the most
  * recent stream reads it. Blocks on disk I/O.
+ *
+ * <p>While a snapshot is open, the store frees no deleted row of any topic. So a rebuild first asks
+ * only for events, and such an export ends after a few seconds. The last export has the other rows,
+ * and the few events that are still missing.
  */
 public final class RaftGroupExport {
 
   /** How many chunks back an export can resume. This is more than a stream has in flight. */
   private static final int MARKS_MAX = 256;
+
+  /** How long an export of only events lasts. */
+  private static final Duration EVENTS_ONLY_MAX = Duration.ofSeconds(3);
 
   /** Rows of one table, whose keys are sent without their prefix. Immutable. */
   private static final class Range {
@@ -68,6 +84,12 @@ public final class RaftGroupExport {
   private final Applied at;
   private final Snapshot snapshot;
   private final List<Range> ranges;
+  private final @Nullable CopyPlan plan;
+  private final boolean eventsOnly;
+  private final long openedNanos = System.nanoTime();
+
+  @GuardedBy("this")
+  private boolean more;
 
   @GuardedBy("this")
   private final Deque<Mark> marks = new ArrayDeque<>();
@@ -83,48 +105,104 @@ public final class RaftGroupExport {
 
   /**
    * @param at the last entry whose effects the snapshot holds
+   * @param position the events that the other replica has; null = send all rows, and no plan
+   * @throws FlotillaException OFFSET_NOT_AVAILABLE if the snapshot is older than the position
    */
-  RaftGroupExport(long token, long group, Applied at, Snapshot snapshot) {
+  RaftGroupExport(
+      long token, long group, Applied at, Snapshot snapshot, @Nullable CopyPosition position) {
     this.token = token;
     this.group = group;
     this.at = at;
     this.snapshot = snapshot;
-    this.ranges = ranges(group, snapshot);
-    this.last = new Mark(RaftGroupTotals.NONE, 0, ranges.get(0).from);
+    CopyPosition has = position == null ? CopyPosition.getDefaultInstance() : position;
+    CopyPlan planned = plan(group, snapshot, has);
+    boolean answers = position != null && group != RaftGroupIds.METADATA;
+    this.plan = answers ? planned : null;
+    this.eventsOnly = answers && has.getEventsOnly();
+    this.ranges =
+        eventsOnly ? eventRanges(snapshot, planned, has) : allRanges(group, snapshot, planned);
+    this.last =
+        new Mark(RaftGroupTotals.NONE, 0, ranges.isEmpty() ? Keys.FIRST : ranges.get(0).from);
     marks.add(last);
   }
 
-  private static List<Range> ranges(long group, Snapshot snapshot) {
-    List<Range> ranges =
-        new ArrayList<>(
-            group == RaftGroupIds.METADATA
-                ? List.of(new Range(Table.METADATA, 0, Keys.FIRST, Keys.last(), 0))
-                : partitionRanges(group, snapshot));
+  /** Covers the partitions for which the group's log has commands, whatever the metadata says. */
+  private static CopyPlan plan(long group, Snapshot snapshot, CopyPosition has) {
+    LeaderTerms history = LeaderTermRows.read(snapshot, group);
+    LeaderTerms.Term command =
+        LeaderTerms.parse(has.getLastCommand().asReadOnlyByteBuffer()).last();
+    if (command != null && history.lacks(command) && !history.excludes(command)) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_OFFSET_NOT_AVAILABLE,
+          "group " + group + " is not applied up to " + command.lastIndex() + " here");
+    }
+    boolean sameHistory = command != null && history.contains(command);
+    return CopyPlan.newBuilder()
+        .setLastCommand(LeaderTermRows.lastCommand(snapshot, group))
+        .addAllPartitions(
+            CopyPlans.of(snapshot, group, sameHistory ? has.getPartitionsList() : List.of()))
+        .build();
+  }
+
+  private static List<Range> eventRanges(Snapshot snapshot, CopyPlan plan, CopyPosition has) {
+    Set<Long> postponed =
+        has.getPartitionsList().stream()
+            .filter(PartitionPosition::getPostponed)
+            .map(PartitionPosition::getPartitionId)
+            .collect(Collectors.toSet());
+    return plan.getPartitionsList().stream()
+        .filter(one -> one.getFromOffset() < one.getEndOffset())
+        .filter(one -> !postponed.contains(one.getPartitionId()))
+        .map(one -> range(Table.EVENTS, place(snapshot, one), one))
+        .toList();
+  }
+
+  private static List<Range> allRanges(long group, Snapshot snapshot, CopyPlan plan) {
+    List<Range> ranges = new ArrayList<>();
+    ranges.add(
+        group == RaftGroupIds.METADATA
+            ? new Range(Table.METADATA, 0, Keys.FIRST, Keys.last(), 0)
+            : new Range(
+                Table.CARRIED,
+                0,
+                CarriedPartitions.from(group),
+                CarriedPartitions.to(group),
+                Long.BYTES));
+    for (PartitionPlan one : plan.getPartitionsList()) {
+      KeyPrefix place = place(snapshot, one);
+      KeyPrefix.TABLES.forEach(table -> ranges.add(range(table, place, one)));
+    }
     ranges.add(
         new Range(Table.RAFT, 0, LeaderTermRows.from(group), LeaderTermRows.to(group), Long.BYTES));
     return ranges;
   }
 
-  /**
-   * Exports the partitions for which the group's log has commands, whatever the local metadata
-   * says.
-   */
-  private static List<Range> partitionRanges(long group, Snapshot snapshot) {
-    List<Range> ranges = new ArrayList<>();
-    ranges.add(
-        new Range(
-            Table.CARRIED,
-            0,
-            CarriedPartitions.from(group),
-            CarriedPartitions.to(group),
-            Long.BYTES));
-    for (PartitionId id : CarriedPartitions.by(group, snapshot)) {
-      KeyPrefix place = KeyPrefix.of(snapshot, id);
-      for (Table table : KeyPrefix.TABLES) {
-        ranges.add(new Range(table, id.toLong(), place.from(), place.to(), Long.BYTES));
-      }
-    }
-    return ranges;
+  private static KeyPrefix place(Snapshot snapshot, PartitionPlan plan) {
+    return KeyPrefix.of(snapshot, PartitionId.of(plan.getPartitionId()));
+  }
+
+  private static Range range(Table table, KeyPrefix place, PartitionPlan plan) {
+    byte[] from = table == Table.EVENTS ? place.eventKey(plan.getFromOffset()) : place.from();
+    byte[] to = table == Table.EVENTS ? place.eventKey(plan.getEndOffset()) : place.to();
+    return new Range(table, plan.getPartitionId(), from, to, Long.BYTES);
+  }
+
+  /** The answer to the other replica's position; null if all rows are sent without one. */
+  public @Nullable CopyPlan plan() {
+    return plan;
+  }
+
+  Duration age() {
+    return Duration.ofNanos(System.nanoTime() - openedNanos);
+  }
+
+  boolean isEventsOnly() {
+    return eventsOnly;
+  }
+
+  /** Whether the export has ended because its time was up. */
+  public synchronized boolean hasMore() {
+    return more;
   }
 
   /** Identifies this export on this node. */
@@ -180,7 +258,12 @@ public final class RaftGroupExport {
     }
     int index = last.range;
     byte[] from = last.from;
-    while (index < ranges.size()) {
+    more =
+        eventsOnly
+            && index < ranges.size()
+            && last.totals.chunks() > 0
+            && age().compareTo(EVENTS_ONLY_MAX) > 0;
+    while (index < ranges.size() && !more) {
       Range range = ranges.get(index);
       RowBlock block = new RowBlock();
       byte[] next = fill(block, range, from, bytesMax);

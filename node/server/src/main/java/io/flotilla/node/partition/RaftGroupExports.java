@@ -2,30 +2,37 @@ package io.flotilla.node.partition;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.flotilla.node.core.Applied;
+import io.flotilla.node.core.log.EventCopy;
 import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.raft.RaftHost;
+import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.disk.AppliedRow;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.store.Snapshot;
 import io.flotilla.node.store.Store;
+import io.flotilla.proto.state.v1.CopyPosition;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The running exports of Raft groups to other nodes, which rebuild their replicas from them. Only a
  * few run at a time. An export whose stream was interrupted can be resumed for a while. While an
- * export is open, and shortly after, the log entries after its snapshot are not purged.
- * Thread-safe.
+ * export is open, and shortly after, the log entries after its snapshot are not purged. A snapshot
+ * keeps deleted rows on the disk, so a long export is ended before that disk is full. Thread-safe.
  */
 public final class RaftGroupExports implements AutoCloseable {
 
@@ -45,18 +52,38 @@ public final class RaftGroupExports implements AutoCloseable {
   /** The time from the last chunk until the other node has switched and accepts entries again. */
   private static final Duration SWITCH_MAX = Duration.ofSeconds(60);
 
+  /** A snapshot that is younger keeps too few deleted rows to matter. */
+  private static final Duration BRIEF = Duration.ofSeconds(10);
+
+  /** A longer export is ended when only this fraction of the spare disk space is left. */
+  private static final int SPARE_FRACTION = 4;
+
+  /** The time for reclaiming the space after that. Meanwhile only events are exported. */
+  private static final Duration RECLAIM_TIME = Duration.ofSeconds(60);
+
+  private record Open(RaftGroupExport export, long spareBytes) {}
+
   private final RaftHost raft;
+  private final LongSupplier spareBytes;
   private final Store store;
   private final Supplier<MetadataImage> metadata;
   private final SecureRandom random = new SecureRandom();
 
   @GuardedBy("this")
-  private final Map<Long, RaftGroupExport> open = new HashMap<>();
+  private final Map<Long, Open> open = new HashMap<>();
 
   @GuardedBy("this")
   private boolean closed;
 
-  RaftGroupExports(RaftHost raft, Store store, Supplier<MetadataImage> metadata) {
+  @GuardedBy("this")
+  private long reclaimedNanos = System.nanoTime();
+
+  /**
+   * @param spareBytes what can be written until this node's disk counts as full
+   */
+  RaftGroupExports(
+      RaftHost raft, Store store, Supplier<MetadataImage> metadata, LongSupplier spareBytes) {
+    this.spareBytes = spareBytes;
     this.raft = raft;
     this.store = store;
     this.metadata = metadata;
@@ -68,11 +95,13 @@ public final class RaftGroupExports implements AutoCloseable {
    * @param minIndex the rows must include the effects of this entry
    * @param token the export to resume; 0, or an export that has ended, opens a new one
    * @param afterChunk the chunk after which to resume
+   * @param has the events that the other replica has; null if it does not say
    * @throws FlotillaException PARTITION_NOT_FOUND if the group is not on this node,
    *     OFFSET_NOT_AVAILABLE if it has not applied minIndex, THROTTLED if too many exports are open
    */
-  public synchronized RaftGroupExport open(long group, long minIndex, long token, long afterChunk) {
-    RaftGroupExport known = open.get(token);
+  public synchronized RaftGroupExport open(
+      long group, long minIndex, long token, long afterChunk, @Nullable CopyPosition has) {
+    RaftGroupExport known = open.containsKey(token) ? open.get(token).export : null;
     if (known != null && known.group() == group && known.resume(afterChunk)) {
       return known;
     }
@@ -85,36 +114,75 @@ public final class RaftGroupExports implements AutoCloseable {
     }
     RaftGroupInfo info = metadata.get().groups().get(group);
     Applied before = raft.applied(group);
-    if (raft.replica(group) == null || (info == null && group != RaftGroupIds.METADATA)) {
+    Replica replica = raft.replica(group);
+    if (replica == null || (info == null && group != RaftGroupIds.METADATA)) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND, "group " + group + " is not here");
     }
-    if (raft.divergence().isStopped(group)) {
-      throw FlotillaException.corrupt("the replica of group " + group + " here has diverged");
+    if (raft.divergence().isStopped(group) || replica.isQuarantined()) {
+      throw FlotillaException.corrupt(
+          "the replica of group " + group + " here is damaged or has diverged");
     }
     if (before.index() < minIndex) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_OFFSET_NOT_AVAILABLE,
           "group " + group + " is applied up to " + before + " here, not to " + minIndex);
     }
+    boolean partitions = group != RaftGroupIds.METADATA;
+    CopyPosition position =
+        partitions && metadata.get().featureLevel() >= MetadataLimits.EVENT_COPY_LEVEL ? has : null;
     long fresh = random.nextLong() | 1;
-    raft.holdLog(group, fresh, before.index(), OPEN_TIME_MAX);
-    RaftGroupExport export = export(fresh, group, before);
-    open.put(fresh, export);
-    LOG.info("exporting a Raft group to another node raftGroup={} at={}", group, export.at());
+    if (position == null || !position.getEventsOnly()) {
+      if (partitions && System.nanoTime() - reclaimedNanos < 0) {
+        throw FlotillaException.throttled("this node is short of disk space", RECLAIM_TIME);
+      }
+      raft.holdLog(group, fresh, before.index(), OPEN_TIME_MAX);
+      LOG.info("exporting a Raft group to another node raftGroup={} at={}", group, before);
+    }
+    RaftGroupExport export = export(fresh, group, before, position);
+    open.put(fresh, new Open(export, spareBytes.getAsLong()));
     return export;
   }
 
-  private RaftGroupExport export(long token, long group, Applied before) {
+  private RaftGroupExport export(
+      long token, long group, Applied before, @Nullable CopyPosition position) {
     Snapshot snapshot = store.snapshot();
-    // Entries that change no row, such as a new leader's first, are only tracked in memory.
-    Applied written = AppliedRow.of(snapshot, group);
-    boolean newer = written.term() > 0 && written.index() >= before.index();
-    return new RaftGroupExport(token, group, newer ? written : before, snapshot);
+    try {
+      if (EventCopy.isOffline(snapshot, group)) {
+        throw new FlotillaException(
+            ErrorReason.ERROR_REASON_OFFSET_NOT_AVAILABLE,
+            "group " + group + " is being rebuilt here");
+      }
+      // Entries that change no row, such as a new leader's first, are only tracked in memory.
+      Applied written = AppliedRow.of(snapshot, group);
+      boolean newer = written.term() > 0 && written.index() >= before.index();
+      return new RaftGroupExport(token, group, newer ? written : before, snapshot, position);
+    } catch (RuntimeException e) {
+      snapshot.close();
+      raft.holdLog(group, token, before.index(), Duration.ZERO);
+      throw e;
+    }
+  }
+
+  /** Ends the long exports under which most of the spare disk space has gone. Call periodically. */
+  synchronized void endIfDiskFills() {
+    for (Open one : List.copyOf(open.values())) {
+      if (one.export.age().compareTo(BRIEF) > 0
+          && spareBytes.getAsLong() <= one.spareBytes / SPARE_FRACTION) {
+        LOG.warn(
+            "ending an export, because the disk is filling up raftGroup={}", one.export.group());
+        reclaimedNanos = System.nanoTime() + RECLAIM_TIME.toNanos();
+        end(one.export);
+      }
+    }
   }
 
   /** Keeps an export open after its stream broke, so that another stream can resume it. */
   public void park(RaftGroupExport export) {
+    if (export.isEventsOnly()) { // The other replica has stored its position.
+      end(export);
+      return;
+    }
     long reader = export.reader();
     var unused =
         new CompletableFuture<Void>()
@@ -129,25 +197,29 @@ public final class RaftGroupExports implements AutoCloseable {
 
   /** Ends an export after all of it was sent. */
   public void complete(RaftGroupExport export) {
-    LOG.info(
-        "Raft group was exported raftGroup={} at={} MB={}",
-        export.group(),
-        export.at(),
-        export.totals().bytes() / 1_000_000);
+    if (!export.isEventsOnly()) {
+      LOG.info(
+          "Raft group was exported raftGroup={} at={} MB={}",
+          export.group(),
+          export.at(),
+          export.totals().bytes() / 1_000_000);
+    }
     end(export);
   }
 
   private synchronized void end(RaftGroupExport export) {
-    if (open.remove(export.token(), export)) {
+    if (open.remove(export.token()) != null) {
       export.close();
-      raft.holdLog(export.group(), export.token(), export.at().index(), SWITCH_MAX);
+      if (!export.isEventsOnly()) {
+        raft.holdLog(export.group(), export.token(), export.at().index(), SWITCH_MAX);
+      }
     }
   }
 
   @Override
   public synchronized void close() {
     closed = true;
-    open.values().forEach(RaftGroupExport::close);
+    open.values().forEach(one -> one.export.close());
     open.clear();
   }
 }

@@ -79,7 +79,8 @@ public final class RaftHost implements AutoCloseable {
   private final Quarantine quarantine;
   private final ReplicaCopies copies;
   private final LeaderWatch leaderWatch;
-  private final ClosedRaftGroupInterceptor closedGroups = new ClosedRaftGroupInterceptor();
+  private final ClosedRaftGroupInterceptor closedGroups =
+      new ClosedRaftGroupInterceptor(id -> rebuilds().isOffline(RaftGroupIds.fromRatis(id)));
   private final RaftGroupUuids ids = new RaftGroupUuids();
   private final RaftGroupLifecycle lifecycle;
   private final ApplyBacklogInterceptor backlog;
@@ -115,9 +116,10 @@ public final class RaftHost implements AutoCloseable {
         new RaftGroupLifecycle(this::server, clientId, ids, closedGroups, replicas::get);
     this.groups = RatisSettings.groups(dir.toFile()).toPath();
     this.rebuildSwitch = new RebuildSwitch(store, groups, lifecycle, listener);
-    this.rebuilds = new Rebuilds(config, store, rebuildSwitch);
+    this.rebuilds = new Rebuilds(config, store, rebuildSwitch, listener, this::isQuarantined);
     this.logPurge = new LogPurge(config, listener, replicas.values(), rebuildSwitch);
     this.quarantine = new Quarantine(replicas::get, this::applied, logPurge, rebuilds, listener);
+
     this.durableIndexes = new DurableIndexWriter(dir, this::server, ids, replicas.keySet());
     this.backlog =
         new ApplyBacklogInterceptor(
@@ -150,7 +152,7 @@ public final class RaftHost implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException("the Raft server could not be built in " + dir, e);
     }
-    this.copies = new ReplicaCopies(this, rebuildSwitch, rebuilds, lifecycle, listener);
+    this.copies = new ReplicaCopies(this, rebuildSwitch, lifecycle, listener);
 
     this.members = new RaftMembership(server, ids, clientId);
     this.removals = new RaftGroupRemovals(store, durableIndexes);
@@ -178,6 +180,7 @@ public final class RaftHost implements AutoCloseable {
       tls.start(() -> PeerConnections.replace(server));
       ServerLifecycle.start(server, config);
       server.getGroupIds().forEach(id -> open(RaftGroupIds.fromRatis(id)));
+      rebuilds.dropOrphans();
       divergence.start();
       RatisSettings.started(properties);
       leaderWatch.start(server);
@@ -282,6 +285,7 @@ public final class RaftHost implements AutoCloseable {
       listener.rebuilding(group);
       try {
         lifecycle.close(group);
+        rebuilds.discard(group);
         store.flush();
         SingleCopyRecovery.begin(groups, id, store, peerId);
         lifecycle.add(RaftGroup.valueOf(id, PeerNameResolver.peer(peerId)), false);
@@ -310,6 +314,7 @@ public final class RaftHost implements AutoCloseable {
       removals.begin(group);
       lifecycle.remove(group);
       adapters.remove(group);
+      rebuilds.discard(group);
       divergence.removed(group);
       removals.end(group);
     }
@@ -342,6 +347,27 @@ public final class RaftHost implements AutoCloseable {
    */
   public void quarantine(long group, List<String> peers) {
     quarantine.begin(group, peers);
+  }
+
+  private boolean isQuarantined(long group) {
+    Replica replica = replicas.get(group);
+    return replica != null && replica.isQuarantined();
+  }
+
+  /** Knows which replicas are being rebuilt. */
+  public Rebuilds rebuilds() {
+    return rebuilds;
+  }
+
+  /** Continues an interrupted rebuild that no leader may ask for. Does nothing if there is none. */
+  public void resumeRebuild(long group, List<String> members) {
+    List<String> peers = members.stream().filter(peer -> !peer.equals(peerId)).toList();
+    if (rebuilds.isOffline(group)) {
+      long minIndex = Math.max(applied(group).index(), listener.votesFrom(group));
+      var unused = rebuilds.begin(group, peers, minIndex, "it has not ended yet");
+    } else if (!isQuarantined(group) && rebuilds.isDamaged(group) && !peers.isEmpty()) {
+      quarantine(group, peers);
+    }
   }
 
   /** The last entry that the group's replica here has applied; NONE when there is none. */

@@ -2,6 +2,7 @@ package io.flotilla.node.raft;
 
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.Staging;
+import io.flotilla.node.core.log.EventCopy;
 import io.flotilla.node.raft.disk.AppliedRow;
 import io.flotilla.node.raft.disk.RaftLogFiles;
 import io.flotilla.node.raft.group.RaftListener;
@@ -72,12 +73,16 @@ final class RebuildSwitch {
    * stops the process, and the next start completes the switch. Otherwise the group could stay
    * closed unnoticed.
    */
-  synchronized void run(long group, Applied at, Staging staging) { // excludes removals too
+  synchronized void run(
+      long group, Applied at, Staging staging, EventCopy events) { // excludes removals too
+    events.requireRunning();
     divisions.follow(group);
     divisions.check(group, at);
     listener.rebuilding(group);
     try {
-      switchTo(group, at, staging);
+      switchTo(group, at, staging, events);
+    } catch (EventCopy.Discarded e) {
+      throw e;
     } catch (RuntimeException e) {
       listener.fatal("Raft group " + group + " could not be switched to its rebuilt state", e);
       throw e;
@@ -86,14 +91,19 @@ final class RebuildSwitch {
     }
   }
 
-  private void switchTo(long group, Applied at, Staging staging) {
+  private void switchTo(long group, Applied at, Staging staging, EventCopy events) {
     Closed closed = divisions.close(group);
+    if (!events.isRunning()) { // Only now is it certain that no entry is applied meanwhile.
+      closed.reopen().run();
+      throw new EventCopy.Discarded();
+    }
     boolean discard = closed.logEnd() <= at.index();
     try (WriteBatch batch = store.newBatch()) {
       staging.moveIn(batch);
       AppliedRow.put(batch, group, at, discard);
       store.commit(batch);
     }
+    events.discard(); // Its batches have been moved in, so this only ends it.
     store.flush();
     if (discard) {
       RaftLogFiles.discard(store, groups, group, at);

@@ -4,17 +4,19 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.Staging;
+import io.flotilla.node.core.log.EventCopy;
 import io.flotilla.node.core.log.LogStaging;
 import io.flotilla.node.core.metadata.MetadataStaging;
 import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.raft.group.RaftListener;
 import io.flotilla.node.raft.group.RebuildSource;
+import io.flotilla.node.raft.group.RebuildStatus;
 import io.flotilla.node.raft.history.LeaderTermRows;
 import io.flotilla.node.store.Store;
 import io.flotilla.retry.Backoff;
 import io.flotilla.task.ByteRateLimiter;
 import io.flotilla.task.TaskThread;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,45 +25,78 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rebuilds this node's replicas from peers when the entries that they lack have been purged. The
- * copied rows are stored next to the live rows, and then replace them in one write. At most one
- * rebuild runs per group, and {@code raft.rebuilds-max} per node. Together they are limited to
- * {@code raft.rebuild-bytes-per-second}. They run on the {@code flotilla-rebuild} threads.
- * Thread-safe.
+ * Rebuilds this node's replicas from peers when the entries that they lack have been purged. Only
+ * the missing events are copied ({@link EventCopy}). The other rows are stored next to the live
+ * ones, and then replace them in one write. At most one rebuild runs per group, and {@code
+ * raft.rebuilds-max} per node. Together they are limited to {@code raft.rebuild-bytes-per-second}.
+ * One that lacks disk space lets the next one go first. The metadata never waits for them. They run
+ * on the {@code flotilla-rebuild} threads. Thread-safe.
  */
-final class Rebuilds implements AutoCloseable {
+public final class Rebuilds implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Rebuilds.class);
   private static final Backoff PAUSE = new Backoff(500, 8_000);
   private static final Duration CLOSE_MAX = Duration.ofSeconds(30);
 
+  /** One attempt, from when it is queued. */
+  private record Attempt(
+      long group,
+      List<String> peers,
+      long minIndex,
+      boolean damaged,
+      EventCopy events,
+      RebuildSpace space,
+      CompletableFuture<Applied> result) {}
+
+  /** A group's consecutive failed attempts, and the status after the last one. */
+  private record Failures(int count, RebuildStatus status) {}
+
   private final Store store;
+  private final RaftListener listener;
+  private final LongPredicate quarantined;
   private final RebuildSwitch rebuildSwitch;
   private final CountDownLatch closed = new CountDownLatch(1);
   private final ByteRateLimiter pace;
-  private final ExecutorService threads;
-  private final Map<Long, CompletableFuture<Applied>> running = new ConcurrentHashMap<>();
+  private final ScheduledThreadPoolExecutor threads;
+  private final ScheduledThreadPoolExecutor metadataThread = newThreads(1);
+  private final Map<Long, Attempt> running = new ConcurrentHashMap<>();
+  private final Map<Long, EventCopy> copies = new ConcurrentHashMap<>();
+  private final Set<RebuildSpace> admitted = new HashSet<>();
+  private final LongAdder copiedBytes = new LongAdder();
 
   @GuardedBy("itself")
   private final Set<Thread> pulling = new HashSet<>();
 
-  private final Set<Long> outdated = ConcurrentHashMap.newKeySet();
-  private final Map<Long, Integer> failures = new ConcurrentHashMap<>();
+  private final Map<Long, Failures> failures = new ConcurrentHashMap<>();
   private volatile @Nullable RebuildSource source;
 
-  Rebuilds(RaftConfig config, Store store, RebuildSwitch rebuildSwitch) {
+  Rebuilds(
+      RaftConfig config,
+      Store store,
+      RebuildSwitch rebuildSwitch,
+      RaftListener listener,
+      LongPredicate quarantined) {
+    this.listener = listener;
+    this.quarantined = quarantined;
     this.store = store;
     this.rebuildSwitch = rebuildSwitch;
     this.pace = new ByteRateLimiter(config.rebuildBytesPerSecond(), closed);
-    this.threads =
-        Executors.newFixedThreadPool(config.rebuildsMax(), TaskThread.daemons("flotilla-rebuild"));
+    this.threads = newThreads(config.rebuildsMax());
+  }
+
+  private static ScheduledThreadPoolExecutor newThreads(int count) {
+    var pool = new ScheduledThreadPoolExecutor(count, TaskThread.daemons("flotilla-rebuild"));
+    pool.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    return pool;
   }
 
   void source(RebuildSource from) {
@@ -77,6 +112,49 @@ final class Rebuilds implements AutoCloseable {
     LogStaging.dropLeftovers(store);
   }
 
+  /** Deletes the interrupted copies of groups that this node no longer has. Call at the start. */
+  void dropOrphans() {
+    EventCopy.unfinished(store).stream()
+        .filter(group -> !copies.containsKey(group))
+        .forEach(group -> new EventCopy(group, store).discard());
+  }
+
+  /** The copy of a group's events, for a replica that is being opened. */
+  EventCopy open(long group) {
+    return copies.computeIfAbsent(group, g -> new EventCopy(g, store));
+  }
+
+  /** Whether a replica has deleted events to make room, and so is unusable until it is rebuilt. */
+  public boolean isOffline(long group) {
+    EventCopy events = copies.get(group);
+    return events != null && events.isOffline();
+  }
+
+  /** Whether the rebuild of a damaged replica has begun, maybe before a restart. */
+  boolean isDamaged(long group) {
+    EventCopy events = copies.get(group);
+    return events != null && events.isDamaged();
+  }
+
+  /** Null if the group's replica is not being rebuilt. Never blocks. */
+  public @Nullable RebuildStatus status(long group) {
+    Attempt attempt = running.get(group);
+    EventCopy events = copies.get(group);
+    if (attempt == null && (events == null || !events.isRunning())) {
+      return null;
+    }
+    if (attempt != null && attempt.space.isUsed()) {
+      return new RebuildStatus(attempt.space.bytesLeft(), "");
+    }
+    Failures failed = failures.get(group);
+    return failed == null ? RebuildStatus.QUEUED : failed.status;
+  }
+
+  /** The bytes that all rebuilds of this process have received. */
+  public long copiedBytes() {
+    return copiedBytes.sum();
+  }
+
   /**
    * Starts a rebuild of a group, unless one is running. Completes on another thread with the last
    * entry that the copy includes. Fails if no peer could supply it. Never blocks.
@@ -87,78 +165,118 @@ final class Rebuilds implements AutoCloseable {
    */
   CompletableFuture<Applied> begin(long group, List<String> peers, long minIndex, String why) {
     RebuildSource from = source;
-    if (from == null || peers.isEmpty() || closed()) {
+    EventCopy events = copies.get(group);
+    if (from == null || events == null || peers.isEmpty() || closed()) {
       return CompletableFuture.failedFuture(
           new IllegalStateException(
               "Raft group " + group + " cannot be rebuilt: no source replica is available"));
     }
-    CompletableFuture<Applied> result = new CompletableFuture<>();
-    CompletableFuture<Applied> before = running.putIfAbsent(group, result);
+    RebuildSpace space = new RebuildSpace(group, store, events, listener, admitted, copiedBytes);
+    Attempt attempt =
+        new Attempt(
+            group,
+            List.copyOf(peers),
+            minIndex,
+            quarantined.test(group),
+            events,
+            space,
+            new CompletableFuture<>());
+    Attempt before = running.putIfAbsent(group, attempt);
     if (before != null) {
-      return before;
+      return attempt.damaged && !before.damaged
+          ? CompletableFuture.failedFuture(
+              new IllegalStateException("the running rebuild would keep the damaged events"))
+          : before.result;
     }
-    LOG.info("rebuild is needed raftGroup={} why={}", group, why);
-    threads.execute(() -> run(group, new ArrayList<>(peers), minIndex, from, result));
-    return result;
+    if (!events.isRunning()) {
+      failures.remove(group);
+      LOG.info("rebuild is needed raftGroup={} why={}", group, why);
+    }
+    Failures failed = failures.get(group);
+    var unused =
+        (group == RaftGroupIds.METADATA ? metadataThread : threads)
+            .schedule(
+                () -> run(attempt, from),
+                failed == null ? 0 : PAUSE.afterMs(failed.count),
+                TimeUnit.MILLISECONDS);
+    return attempt.result;
   }
 
-  private void run(
-      long group,
-      List<String> peers,
-      long minIndex,
-      RebuildSource from,
-      CompletableFuture<Applied> result) {
+  private void run(Attempt attempt, RebuildSource from) {
+    long group = attempt.group;
     Applied at = null;
     try {
-      at = rebuild(group, peers, minIndex, from);
+      at = rebuild(attempt, from);
       failures.remove(group);
+    } catch (EventCopy.Discarded e) {
+      failures.remove(group);
+      LOG.info("rebuild is cancelled raftGroup={} why={}", group, e.getMessage());
+    } catch (RebuildSpace.Lacking e) {
+      if (failed(attempt, e.getMessage() + ": free space, or enlarge the disk") == 1) {
+        LOG.warn("rebuild waits for disk space raftGroup={}: {}", group, e.getMessage());
+      }
     } catch (RuntimeException | InterruptedException e) {
-      failures.merge(group, 1, Integer::sum);
-      LOG.warn("rebuild failed; retrying raftGroup={}", group, e);
+      if (!closed()) {
+        int count = failed(attempt, e.getMessage() + ": see the node's log");
+        LOG.warn("rebuild failed; retrying raftGroup={} failures={}", group, count, e);
+      }
+    } catch (Error e) { // The executor would hide it.
+      listener.fatal("the rebuild of Raft group " + group + " broke down", e);
     } finally {
-      outdated.remove(group);
+      attempt.space.release();
       running.remove(group);
       if (at != null) {
-        result.complete(at);
+        attempt.result.complete(at);
       } else {
-        result.completeExceptionally(
+        attempt.result.completeExceptionally(
             new IllegalStateException("Raft group " + group + " could not be rebuilt yet"));
       }
     }
   }
 
+  /** Returns the number of consecutive failures. */
+  private int failed(Attempt attempt, String obstacle) {
+    RebuildStatus status = new RebuildStatus(attempt.space.bytesLeft(), obstacle);
+    return failures.merge(
+            attempt.group,
+            new Failures(1, status),
+            (before, now) -> new Failures(before.count + 1, status))
+        .count;
+  }
+
   /**
-   * Invalidates a running rebuild and its staged rows, because the local replica is being deleted.
+   * Ends the rebuild of a closed replica, and deletes what it has copied. Hold the switch's lock.
    */
-  void outdate(long group) {
-    if (running.containsKey(group)) {
-      outdated.add(group);
+  void discard(long group) {
+    EventCopy events = copies.remove(group);
+    if (events != null) {
+      events.discard();
     }
+    failures.remove(group);
   }
 
-  private Staging staging(long group) {
-    return group == RaftGroupIds.METADATA ? new MetadataStaging() : new LogStaging(group, store);
-  }
-
-  private Applied rebuild(long group, List<String> peers, long minIndex, RebuildSource from)
-      throws InterruptedException {
-    int failed = failures.getOrDefault(group, 0);
-    if (failed > 0 && closed.await(PAUSE.afterMs(failed), TimeUnit.MILLISECONDS)) {
-      throw new InterruptedException("closed");
+  private Applied rebuild(Attempt attempt, RebuildSource from) throws InterruptedException {
+    long group = attempt.group;
+    EventCopy events = attempt.events;
+    synchronized (rebuildSwitch) { // excludes a concurrent deletion of the replica
+      if (!events.equals(copies.get(group))) {
+        throw new EventCopy.Discarded();
+      }
+      events.start(attempt.damaged);
     }
     rebuildSwitch.follow(group);
-    Staging staging = LeaderTermRows.staging(group, staging(group));
-    Rebuild rebuild = new Rebuild(group, minIndex, staging, pace);
+    Staging staging =
+        LeaderTermRows.staging(
+            group,
+            group == RaftGroupIds.METADATA
+                ? new MetadataStaging()
+                : new LogStaging(group, store, events));
+    Rebuild rebuild =
+        new Rebuild(group, attempt.minIndex, store, staging, events, attempt.space, pace);
     boolean switched = false;
     try {
-      Applied at = pull(rebuild, from, peers);
-      synchronized (rebuildSwitch) { // excludes a concurrent deletion of the replica
-        if (outdated.contains(group)) {
-          throw new RebuildSource.RebuildSourceException(
-              "Raft group " + group + " is no longer on this node");
-        }
-        rebuildSwitch.run(group, at, staging);
-      }
+      Applied at = pull(rebuild, from, attempt.peers);
+      rebuildSwitch.run(group, at, staging, events);
       switched = true;
       LOG.info("rebuild is complete {}", rebuild.progress());
       return at;
@@ -194,7 +312,9 @@ final class Rebuilds implements AutoCloseable {
     synchronized (pulling) {
       pulling.forEach(Thread::interrupt);
     }
-    threads.shutdown();
-    TaskThread.end(threads, "flotilla-rebuild", CLOSE_MAX);
+    for (ExecutorService pool : List.of(threads, metadataThread)) {
+      pool.shutdown();
+      TaskThread.end(pool, "flotilla-rebuild", CLOSE_MAX);
+    }
   }
 }

@@ -18,19 +18,18 @@ public final class ReplicaCopies {
 
   private final RaftHost host;
   private final RebuildSwitch rebuildSwitch;
-  private final Rebuilds rebuilds;
+
   private final RaftGroupLifecycle lifecycle;
   private final RaftListener listener;
 
   ReplicaCopies(
       RaftHost host,
       RebuildSwitch rebuildSwitch,
-      Rebuilds rebuilds,
       RaftGroupLifecycle lifecycle,
       RaftListener listener) {
     this.host = host;
     this.rebuildSwitch = rebuildSwitch;
-    this.rebuilds = rebuilds;
+
     this.lifecycle = lifecycle;
     this.listener = listener;
   }
@@ -84,7 +83,7 @@ public final class ReplicaCopies {
   }
 
   void giveUp(long group) {
-    rebuilds.outdate(group);
+
     host.removeGroup(group);
     host.checkpoint(); // Otherwise a restart would mistake a new log for a remnant of the old one.
   }

@@ -3,6 +3,7 @@ package io.flotilla.node.raft;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
+import io.flotilla.node.core.log.EventCopy;
 import io.flotilla.node.raft.disk.AppliedRow;
 import io.flotilla.node.raft.disk.PurgedFiles;
 import io.flotilla.node.raft.group.RaftListener;
@@ -56,6 +57,7 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaTerms
   private final LongFunction<StateMachine> opener;
   private final RaftListener listener;
   private final Rebuilds rebuilds;
+  private final EventCopy eventCopy;
   private final ReplicaTerms leaderTerms;
   private final PendingProposals proposals = new PendingProposals();
   private volatile @Nullable Path logFolder;
@@ -79,6 +81,7 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaTerms
     this.opener = opener;
     this.listener = listener;
     this.rebuilds = rebuilds;
+    this.eventCopy = rebuilds.open(group);
     open();
   }
 
@@ -161,10 +164,13 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaTerms
     }
     ByteString outcome;
     try (WriteBatch batch = store.newBatch()) {
-      outcome = target.apply(at, command, batch);
-      AppliedRow.put(batch, group, at, false);
-      leaderTerms.record(term, batch);
-      store.commit(batch);
+      synchronized (eventCopy) { // A rebuild must store no events meanwhile.
+        eventCopy.beforeApply();
+        outcome = target.apply(at, command, batch);
+        AppliedRow.put(batch, group, at, false);
+        leaderTerms.record(term, batch);
+        store.commit(batch);
+      }
     } catch (CorruptStoreException e) {
       // This process cannot continue. After a restart, the store is rebuilt from other nodes.
       store.giveUp(String.valueOf(e.getMessage()));

@@ -12,7 +12,11 @@ public enum Table {
    * command (core.log.CarriedPartitions).
    */
   CARRIED,
-  /** Partition id (8) → its place (8), if that is not the first one (core.log.KeyPrefix). */
+  /**
+   * Partition id (8) → its place (8), if that is not the first one, and the place of its events
+   * (8), if that differs (core.log.KeyPrefix). And Raft group (8), partition id or 0 (8) → the
+   * progress of a rebuild (core.log.CopyRows).
+   */
   PLACES,
   /** Place (8) → PartitionState. */
   PARTITIONS,

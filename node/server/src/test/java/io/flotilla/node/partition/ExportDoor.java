@@ -2,6 +2,8 @@ package io.flotilla.node.partition;
 
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.store.Snapshot;
+import io.flotilla.proto.state.v1.CopyPosition;
+import org.jspecify.annotations.Nullable;
 
 /** Makes exports for a simulation, which has no Raft host. Stateless. */
 public final class ExportDoor {
@@ -11,8 +13,9 @@ public final class ExportDoor {
   private ExportDoor() {}
 
   /** All rows of a group at one moment; closed by {@link #close}. */
-  public static RaftGroupExport open(long group, Applied at, Snapshot snapshot) {
-    return new RaftGroupExport(TOKEN, group, at, snapshot);
+  public static RaftGroupExport open(
+      long group, Applied at, Snapshot snapshot, @Nullable CopyPosition position) {
+    return new RaftGroupExport(TOKEN, group, at, snapshot, position);
   }
 
   public static void close(RaftGroupExport export) {

@@ -13,11 +13,14 @@ import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.PartitionRaftGroupMachine;
+import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.MetadataMachine;
 import io.flotilla.node.core.metadata.NodeInfo;
+import io.flotilla.node.core.metadata.ProducerImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.RaftGroupChunk;
@@ -33,6 +36,8 @@ import io.flotilla.node.store.Store;
 import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.store.rocks.RocksStore;
 import io.flotilla.proto.state.v1.AppendBatch;
+import io.flotilla.proto.state.v1.BackupState;
+import io.flotilla.proto.state.v1.JoinTokenSet;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
@@ -44,6 +49,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -66,8 +72,11 @@ final class RebuildCluster implements AutoCloseable {
   /** Transforms a chunk in transit. May throw. */
   volatile UnaryOperator<RaftGroupChunk> onTheWay = chunk -> chunk;
 
+  volatile int featureLevel = FeatureLevel.newest();
+
   private volatile boolean deleted;
   final AtomicLong chunksSent = new AtomicLong();
+
   private final Path folder;
   private final List<ClusterNode> addresses = new ArrayList<>();
   private final Map<Integer, Node> nodes = new TreeMap<>();
@@ -204,7 +213,17 @@ final class RebuildCluster implements AutoCloseable {
         deleted ? Map.of() : Map.of(1, orders),
         new TreeMap<>(deleted ? Map.of() : Map.of(GROUP, group)),
         2,
-        1001);
+        1001,
+        Set.of(),
+        featureLevel,
+        JoinTokenSet.getDefaultInstance(),
+        AccessImage.EMPTY,
+        null,
+        0,
+        0,
+        List.of(),
+        ProducerImage.EMPTY,
+        BackupState.getDefaultInstance());
   }
 
   private void pull(String peerId, RebuildSource.Pull pull, RebuildSource.Sink sink) {
@@ -217,18 +236,25 @@ final class RebuildCluster implements AutoCloseable {
       export =
           node.partitions
               .exports()
-              .open(pull.group(), pull.minIndex(), pull.token(), pull.afterChunk());
+              .open(
+                  pull.group(), pull.minIndex(), pull.token(), pull.afterChunk(), pull.position());
     } catch (FlotillaException e) {
       throw new RebuildSource.RebuildSourceException("refused", e);
     }
-    sink.started(export.token(), export.at());
-    RaftGroupChunk chunk = export.next(export.reader(), CHUNK_BYTES);
-    while (chunk != null) {
-      chunksSent.incrementAndGet();
-      sink.chunk(onTheWay.apply(chunk));
-      chunk = export.next(export.reader(), CHUNK_BYTES);
+    try {
+      sink.started(export.token(), export.at(), export.plan());
+      RaftGroupChunk chunk = export.next(export.reader(), CHUNK_BYTES);
+      while (chunk != null) {
+        chunksSent.incrementAndGet();
+
+        sink.chunk(onTheWay.apply(chunk));
+        chunk = export.next(export.reader(), CHUNK_BYTES);
+      }
+      sink.ended(export.totals(), export.hasMore());
+    } catch (RuntimeException e) {
+      node.partitions.exports().park(export);
+      throw e;
     }
-    sink.ended(export.totals());
     node.partitions.exports().complete(export);
   }
 

@@ -36,6 +36,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Replicas that missed purged entries are rebuilt from a peer, despite failures during the rebuild.
@@ -152,12 +154,12 @@ class RebuildTest {
   }
 
   @Test
-  void aRebuildThatEndsInTheMiddleLeavesTheOldStateAndStartsClean() throws Exception {
+  void aRebuildThatEndsInTheMiddleLeavesTheOldStateAndContinues() throws Exception {
     int away = missing(120);
     CompletableFuture<Void> inTheMiddle = new CompletableFuture<>();
     cluster.onTheWay =
         chunk -> {
-          if (chunk.number() == 20) {
+          if (chunk.number() == 20 || inTheMiddle.isDone()) {
             inTheMiddle.complete(null);
             throw new RebuildSourceException("cut off");
           }
@@ -176,12 +178,20 @@ class RebuildTest {
     assertThat(StoreRows.of(old.store, Table.PARTITIONS)).hasSize(1);
     assertThat(new LogReader(old.store, ORDERS).read(0, 10, 1 << 30)).hasSize(10);
 
-    cluster.onTheWay = chunk -> chunk;
+    AtomicInteger chunks = new AtomicInteger();
+    cluster.onTheWay =
+        chunk -> {
+          chunks.addAndGet(chunk.table().equals("EVENTS") ? 1 : 0);
+          return chunk;
+        };
     assertEqual();
+    assertThat(chunks).as("two batches in each").hasValue(60 - 19);
   }
 
-  @Test
-  void aBrokenStreamIsResumedNotRestarted() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void aBrokenStreamIsResumedNotRestarted(int featureLevel) throws Exception {
+    cluster.featureLevel = featureLevel;
     int away = missing(120);
     AtomicInteger breaks = new AtomicInteger();
     cluster.onTheWay =
@@ -194,13 +204,13 @@ class RebuildTest {
     cluster.start(away);
 
     assertEqual();
-    assertThat(breaks.get()).isGreaterThanOrEqualTo(6);
+    assertThat(breaks.get()).isGreaterThanOrEqualTo(3);
     // 130 batches of 30 KiB, two per chunk, and a few other rows. Only lost chunks are resent.
     assertThat(cluster.chunksSent.get()).isLessThan(75 + breaks.get());
   }
 
   @Test
-  void aChunkThatWasDamagedOnTheWayIsNoticedAndEverythingPulledAgain() throws Exception {
+  void aChunkThatWasDamagedOnTheWayIsNoticedAndPulledAgain() throws Exception {
     int away = missing(60);
     AtomicBoolean damaged = new AtomicBoolean();
     cluster.onTheWay =

@@ -224,7 +224,7 @@ public final class RaftNodes implements AutoCloseable {
       block.add(key, 0, Objects.requireNonNull(view.get(Table.METADATA, key)));
       RaftGroupChunk chunk =
           RaftGroupChunk.of(1, Table.METADATA.name(), 0, ByteString.copyFrom(block.toBytes()));
-      sink.started(1, AppliedRow.of(view, GROUP));
+      sink.started(1, AppliedRow.of(view, GROUP), null);
       sink.chunk(chunk);
       RowBlock terms = new RowBlock();
       try (View.Cursor rows =
@@ -236,7 +236,7 @@ public final class RaftNodes implements AutoCloseable {
       RaftGroupChunk history =
           RaftGroupChunk.of(2, Table.RAFT.name(), 0, ByteString.copyFrom(terms.toBytes()));
       sink.chunk(history);
-      sink.ended(RaftGroupTotals.NONE.plus(chunk).plus(history));
+      sink.ended(RaftGroupTotals.NONE.plus(chunk).plus(history), false);
     }
   }
 

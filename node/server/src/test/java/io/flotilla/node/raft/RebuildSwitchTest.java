@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.Staging;
+import io.flotilla.node.core.log.EventCopy;
 import io.flotilla.node.raft.disk.AppliedRow;
 import io.flotilla.node.raft.disk.RaftLogFiles;
 import io.flotilla.node.raft.group.RaftGroupIds;
@@ -111,6 +112,13 @@ class RebuildSwitchTest {
     }
   }
 
+  private final EventCopy copy = new EventCopy(GROUP, store);
+
+  @BeforeEach
+  void startTheCopy() {
+    copy.start(false);
+  }
+
   /** One row. */
   private record OneRow(boolean broken) implements Staging {
     @Override
@@ -130,7 +138,7 @@ class RebuildSwitchTest {
 
   @Test
   void aLogThatIsOlderThanTheRowsIsGoneBeforeTheGroupOpens() {
-    rebuildSwitch(store).run(GROUP, AT, new OneRow(false));
+    rebuildSwitch(store).run(GROUP, AT, new OneRow(false), copy);
 
     assertThat(heard).containsExactly("rebuilding", "closed", "opened on [raft-meta]", "rebuilt");
     MemoryStore after = store.crash();
@@ -142,7 +150,7 @@ class RebuildSwitchTest {
   @Test
   void aLogThatReachesBeyondTheRowsIsKeptBecauseTheLeaderMayCountOnIt() {
     logEnd = 51;
-    rebuildSwitch(store).run(GROUP, AT, new OneRow(false));
+    rebuildSwitch(store).run(GROUP, AT, new OneRow(false), copy);
 
     assertThat(names()).contains("log_0-10", "log_11-15", "log_inprogress_16");
     assertThat(AppliedRow.discardsLog(store, GROUP)).isFalse();
@@ -167,12 +175,12 @@ class RebuildSwitchTest {
   @Test
   void aReplicaThatLeadsIsLeftAloneAndAFaultInTheMiddleEndsTheProcess() {
     leads = true;
-    assertThatThrownBy(() -> rebuildSwitch(store).run(GROUP, AT, new OneRow(false)))
+    assertThatThrownBy(() -> rebuildSwitch(store).run(GROUP, AT, new OneRow(false), copy))
         .isInstanceOf(RebuildSource.RebuildSourceException.class);
     assertThat(heard).isEmpty();
 
     leads = false;
-    assertThatThrownBy(() -> rebuildSwitch(store).run(GROUP, AT, new OneRow(true)))
+    assertThatThrownBy(() -> rebuildSwitch(store).run(GROUP, AT, new OneRow(true), copy))
         .hasMessage("broken");
     assertThat(heard).containsExactly("rebuilding", "closed", "fatal", "rebuilt");
     assertThat(store.get(Table.METADATA, KEY)).containsExactly(1);

@@ -85,7 +85,8 @@ final class Audit {
   private void checkBytes(PartitionState state) {
     long bytes = 0;
     KeyPrefix place = KeyPrefix.of(node.store(), ledger.id());
-    try (View.Cursor rows = node.store().scan(Table.EVENTS, place.from(), place.to())) {
+    try (View.Cursor rows =
+        node.store().scan(Table.EVENTS, place.eventKey(0), place.eventKey(Long.MAX_VALUE))) {
       while (rows.next()) {
         bytes += rows.value().length;
       }
@@ -121,6 +122,16 @@ final class Audit {
 
   /** Checks that no node has rows of a deleted topic, or rows left over from a rebuild. */
   static void nothingElse(SimNode node) {
+    try (View.Cursor rows = node.store().scan(Table.EVENTS, Keys.FIRST, Keys.last())) {
+      while (rows.next()) {
+        KeyPrefix place = new KeyPrefix(Keys.number(rows.key(), 0));
+        Invariant.O7.holds(
+            place.events() == KeyPrefix.of(node.store(), place.partition()).events(),
+            "node %d has events of %s that nobody reads",
+            node.id(),
+            place.partition());
+      }
+    }
     try (View.Cursor rows = node.store().scan(Table.PARTITIONS, Keys.FIRST, Keys.last())) {
       while (rows.next()) {
         KeyPrefix place = new KeyPrefix(Keys.number(rows.key(), 0));
@@ -132,7 +143,7 @@ final class Audit {
             node.id(),
             id);
         Invariant.O7.holds(
-            place.equals(KeyPrefix.of(node.store(), id)),
+            place.number() == KeyPrefix.of(node.store(), id).number(),
             "node %d has rows of %s in a place that nobody reads",
             node.id(),
             id);

@@ -4,8 +4,10 @@ import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.Staging;
 import io.flotilla.node.core.log.LogStaging;
 import io.flotilla.node.core.metadata.MetadataStaging;
+import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.raft.RebuildSteps;
 import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.raft.history.LeaderTermRows;
 
 /**
  * Rebuilds replicas from the rows of another replica, with the production code for export, staging
@@ -49,11 +51,22 @@ final class Rebuilder {
     if (cluster.raft(group).leader() == node.id()) {
       cluster.raft(group).leaderLost();
     }
-    Staging staging = staging(node, group);
+    replica.events.start(false);
+    Staging staging = LeaderTermRows.staging(group, staging(node, replica));
     Applied at;
     try {
       PeerRows rows = new PeerRows(peer, there, build, chunksMax);
-      at = RebuildSteps.pull(group, least, staging, rows);
+      at =
+          RebuildSteps.pull(
+              group,
+              least,
+              node.store(),
+              staging,
+              replica.events,
+              rows,
+              () -> DiskStatus.UNLIMITED);
+    } catch (PeerRows.Behind e) {
+      return false;
     } catch (PeerRows.NodeDied e) {
       // What it staged may be on its disk.
       node.store().flush();
@@ -64,17 +77,23 @@ final class Rebuilder {
     return true;
   }
 
-  private static Staging staging(SimNode node, long group) {
-    return group == RaftGroupIds.METADATA
+  private static Staging staging(SimNode node, Replica replica) {
+    return replica.group == RaftGroupIds.METADATA
         ? new MetadataStaging()
-        : new LogStaging(group, node.store());
+        : new LogStaging(replica.group, node.store(), replica.events);
   }
 
   private void switchTo(SimNode node, Replica replica, Applied at, Staging staging) {
     long group = replica.group;
     long logEnd = replica.received();
     RebuildSteps.switchTo(
-        node.store(), group, at, staging, logEnd, () -> node.reopen(group, at, logEnd));
+        node.store(),
+        group,
+        at,
+        staging,
+        replica.events,
+        logEnd,
+        () -> node.reopen(group, at, logEnd));
     Replica opened = node.replica(group);
     if (opened != null) {
       Invariant.LIVE.holds(

@@ -4,11 +4,11 @@ import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.core.log.BatchRows;
 import io.flotilla.node.core.log.CarriedPartitions;
+import io.flotilla.node.core.log.EventCopy;
 import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.core.log.LogListener;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.model.PartitionId;
-import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
 import io.flotilla.proto.state.v1.PartitionState;
@@ -32,6 +32,7 @@ final class Replica implements LogListener {
   private static final int ANNOUNCED_CHECKED = 8;
 
   final long group;
+  final EventCopy events;
   private final Store store;
   private final SortedMap<PartitionId, Shown> shown = new TreeMap<>();
   private @Nullable StateMachine machine;
@@ -45,6 +46,7 @@ final class Replica implements LogListener {
 
   Replica(long group, Store store, Applied applied) {
     this.group = group;
+    this.events = new EventCopy(group, store);
     this.store = store;
     this.applied = applied;
     this.received = applied.index();
@@ -107,8 +109,7 @@ final class Replica implements LogListener {
     for (byte[] row : rows) {
       long base = BatchRows.decode(partition, row).getBaseOffset();
       if (base % ANNOUNCED_CHECKED == 0) {
-        byte[] stored =
-            store.get(Table.EVENTS, Keys.of(KeyPrefix.of(store, partition).number(), base));
+        byte[] stored = store.get(Table.EVENTS, KeyPrefix.of(store, partition).eventKey(base));
         // The same entry may have trimmed it.
         Invariant.O1.holds(
             stored == null || Arrays.equals(stored, row),

@@ -204,6 +204,7 @@ final class SimNode {
   /** Applies an entry as raft.StateMachineAdapter does: one atomic write, then readers see it. */
   ByteString apply(Replica replica, Applied at, ByteString command) {
     ByteString outcome;
+    replica.events.beforeApply();
     try (WriteBatch batch = store().newBatch()) {
       outcome = replica.machine().apply(at, command, batch);
       RebuildSteps.applied(batch, replica.group, at);
@@ -221,7 +222,9 @@ final class SimNode {
     }
     long sum = disk.sum(replica.group);
     for (PartitionId partition : CarriedPartitions.by(replica.group, store())) {
-      sum = RowSums.mix(sum, disk.sum(KeyPrefix.of(store(), partition).number()));
+      KeyPrefix place = KeyPrefix.of(store(), partition);
+      long events = place.events() == place.number() ? 0 : disk.sum(place.events());
+      sum = RowSums.mix(sum, disk.sum(place.number()) + events);
     }
     return sum;
   }

@@ -130,6 +130,6 @@ final class BatchRangeReader {
   }
 
   private byte[] key(long offset) {
-    return Keys.of(place.number(), offset);
+    return place.eventKey(offset);
   }
 }

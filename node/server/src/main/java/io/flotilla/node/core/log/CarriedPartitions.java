@@ -67,6 +67,7 @@ public final class CarriedPartitions {
 
   /** Deletes all partitions of a group. The group must have stopped applying entries. */
   public static void dropAll(long group, WriteBatch batch) {
+    CopyRows.discard(group, batch);
     by(group, batch).forEach(partition -> LogReader.dropPartition(partition, batch));
     batch.deleteRange(Table.CARRIED, from(group), to(group));
   }

@@ -102,14 +102,13 @@ final class Compaction {
   }
 
   private boolean index(long upTo) {
-    long id = place.number();
     long from = state.getIndexedOffset();
     long firstKept = LogPrefix.firstKept(batch, place, logStartOffset);
     if (from < firstKept) {
       from = firstKept;
       state.setIndexedBytes(log.getAppendedBytes() - log.getStoredBytes() - state.getFreedBytes());
     }
-    try (View.Cursor rows = batch.scan(Table.EVENTS, Keys.of(id, from), Keys.of(id, upTo))) {
+    try (View.Cursor rows = batch.scan(Table.EVENTS, place.eventKey(from), place.eventKey(upTo))) {
       while (rows.next()) {
         byte[] row = rows.value();
         StoredBatch stored = BatchRows.decode(place.partition(), row);

@@ -48,7 +48,7 @@ public record CompactionPlan(long upTo, boolean due) {
         upTo = offset;
       }
     }
-    try (View.Cursor rows = view.scan(Table.EVENTS, Keys.of(id, upTo), Keys.of(id, end))) {
+    try (View.Cursor rows = view.scan(Table.EVENTS, place.eventKey(upTo), place.eventKey(end))) {
       while (rows.next()) {
         StoredBatch batch = BatchRows.decode(place.partition(), rows.value());
         if (ArrivalTime.ofEvent(state, batch.getBaseOffset(), batch.getAppendTimeUnixMs())
@@ -76,8 +76,8 @@ public record CompactionPlan(long upTo, boolean due) {
     if (rules.lagMaxMs() == CompactionRules.UNLIMITED) {
       return false;
     }
-    long id = place.number();
-    try (View.Cursor rows = view.scan(Table.EVENTS, Keys.of(id, indexed), Keys.of(id + 1))) {
+    try (View.Cursor rows =
+        view.scan(Table.EVENTS, place.eventKey(indexed), place.eventKey(state.getNextOffset()))) {
       if (!rows.next()) {
         return false;
       }

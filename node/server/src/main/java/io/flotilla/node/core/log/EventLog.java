@@ -305,7 +305,7 @@ final class EventLog {
     long timeMs = events.getAppendTimeUnixMs();
     long id = place.number();
     byte[] stored = BatchRows.encode(place.partition(), events);
-    batch.put(Table.EVENTS, Keys.of(id, firstOffset), stored);
+    batch.put(Table.EVENTS, place.eventKey(firstOffset), stored);
     if (!state.hasCompaction() && !state.getImporting()) {
       appended.add(stored);
     }
@@ -340,8 +340,7 @@ final class EventLog {
     if (bytesToReclaim > 0) {
       long kept = LogPrefix.firstKept(store, place, EvictedPart.localStart(state));
       long to = Math.max(kept, reclaimTo);
-      store.reclaim(
-          Table.EVENTS, Keys.of(place.number()), Keys.of(place.number(), to), bytesToReclaim);
+      store.reclaim(Table.EVENTS, place.eventKey(0), place.eventKey(to), bytesToReclaim);
       bytesToReclaim = 0;
       reclaimTo = 0;
     }

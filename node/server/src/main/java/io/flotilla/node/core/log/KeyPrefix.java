@@ -14,8 +14,9 @@ import java.util.List;
  * replace it in one write. Immutable. The prefix may differ between nodes.
  *
  * @param number topic (32 bits), partition (21 bits), generation (11 bits)
+ * @param events the same for table EVENTS. It differs after a rebuild that has kept the events
  */
-public record KeyPrefix(long number) {
+public record KeyPrefix(long number, long events) {
 
   /**
    * The tables whose keys start with this prefix. Every stored partition has a row in the first.
@@ -42,10 +43,17 @@ public record KeyPrefix(long number) {
   /** Maximum partitions per topic that fit in the key prefix. */
   private static final int PARTITIONS_MAX = 1 << 21;
 
+  /** The same prefix for all tables. */
+  public KeyPrefix(long number) {
+    this(number, number);
+  }
+
   /** The partition's current key prefix. */
   public static KeyPrefix of(View view, PartitionId partition) {
     byte[] row = view.get(Table.PLACES, Keys.of(partition.toLong()));
-    return row == null ? first(partition) : new KeyPrefix(Keys.number(row, 0));
+    return row == null
+        ? first(partition)
+        : new KeyPrefix(Keys.number(row, 0), Keys.number(row, row.length / Long.BYTES - 1));
   }
 
   /** The partition's initial key prefix, used until it is rebuilt. */
@@ -63,10 +71,11 @@ public record KeyPrefix(long number) {
     return first(partition).number + GENERATIONS;
   }
 
-  /** The next key prefix of the same partition. */
+  /** The next key prefix of the same partition that no table uses. */
   public KeyPrefix next() {
     long generation = (number + 1) % GENERATIONS;
-    return new KeyPrefix(number - number % GENERATIONS + generation);
+    KeyPrefix next = new KeyPrefix(number - number % GENERATIONS + generation);
+    return next.number == events ? next.next() : next;
   }
 
   public PartitionId partition() {
@@ -74,14 +83,19 @@ public record KeyPrefix(long number) {
         (int) (number >>> 32), (int) ((number & 0xFFFF_FFFFL) >>> GENERATION_BITS));
   }
 
-  /** The lower bound of the keys with this prefix. */
+  /** The lower bound of the keys with this prefix, except in table EVENTS. */
   public byte[] from() {
     return Keys.of(number);
   }
 
-  /** The upper bound of the keys with this prefix. */
+  /** The upper bound of the keys with this prefix, except in table EVENTS. */
   public byte[] to() {
     return Keys.of(number + 1);
+  }
+
+  /** The key of the batch that starts at an offset. */
+  public byte[] eventKey(long offset) {
+    return Keys.of(events, offset);
   }
 
   /** Builds a row's key from this prefix and the rest of the key. */
@@ -91,11 +105,21 @@ public record KeyPrefix(long number) {
 
   /** Deletes all rows with this prefix. */
   void clear(WriteBatch batch) {
-    TABLES.forEach(table -> batch.deleteRange(table, from(), to()));
+    clearExceptEvents(batch);
+    batch.deleteRange(Table.EVENTS, Keys.of(events), Keys.of(events + 1));
+  }
+
+  void clearExceptEvents(WriteBatch batch) {
+    TABLES.stream()
+        .filter(table -> table != Table.EVENTS)
+        .forEach(table -> batch.deleteRange(table, from(), to()));
   }
 
   /** Makes this the partition's current key prefix. */
   public void move(WriteBatch batch) {
-    batch.put(Table.PLACES, Keys.of(partition().toLong()), Keys.of(number));
+    batch.put(
+        Table.PLACES,
+        Keys.of(partition().toLong()),
+        events == number ? Keys.of(number) : Keys.of(number, events));
   }
 }

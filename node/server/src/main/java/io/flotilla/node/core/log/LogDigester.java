@@ -62,9 +62,8 @@ final class LogDigester {
   }
 
   private void walk(long to, long maxBytes) {
-    long id = place.number();
     boolean room = true;
-    try (View.Cursor rows = view.scan(Table.EVENTS, Keys.of(id, reached), Keys.of(id, to))) {
+    try (View.Cursor rows = view.scan(Table.EVENTS, place.eventKey(reached), place.eventKey(to))) {
       while (room && corrupt.isEmpty() && rows.next()) {
         byte[] row = rows.value();
         room = batches == 0 || bytes + decompressedBytes + row.length <= maxBytes;

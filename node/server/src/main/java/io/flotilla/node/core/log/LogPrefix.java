@@ -16,8 +16,8 @@ record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
 
   /** The start of the batch that contains the offset; the offset itself if no batch does. */
   static long firstKept(View view, KeyPrefix place, long offset) {
-    long id = place.number();
-    try (View.Cursor rows = view.scanBackward(Table.EVENTS, Keys.of(id), Keys.of(id, offset + 1))) {
+    try (View.Cursor rows =
+        view.scanBackward(Table.EVENTS, place.eventKey(0), place.eventKey(offset + 1))) {
       return rows.next() ? Keys.number(rows.key(), 1) : offset;
     }
   }
@@ -33,7 +33,7 @@ record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
   long evict(long end) {
     long from = firstKept(batch, place, EvictedPart.localStart(state));
     long bytes = bytesBelow(from, end) - bytesBelowLocalRows();
-    batch.deleteRange(Table.EVENTS, Keys.of(place.number(), from), Keys.of(place.number(), end));
+    batch.deleteRange(Table.EVENTS, place.eventKey(from), place.eventKey(end));
     return bytes;
   }
 
@@ -78,7 +78,7 @@ record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
                 .build()
             : new LogMarks(place, batch).trimmed(state.getCompaction(), firstMark, to);
     long stored = state.getAppendedBytes() - bytesBelow(from, to) - compaction.getFreedBytes();
-    batch.deleteRange(Table.EVENTS, Keys.of(id, from), Keys.of(id, to));
+    batch.deleteRange(Table.EVENTS, place.eventKey(from), place.eventKey(to));
     batch.deleteRange(Table.MARKS, Keys.of(id, firstMark), Keys.of(id, to));
     TimeBlocks.trimmed(place, from, to, batch);
     after.setStoredBytes(stored + state.getEvictedBytes());
@@ -102,7 +102,6 @@ record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
     if (to == state.getNextOffset()) {
       return state.getAppendedBytes();
     }
-    long id = place.number();
     long counted = oldest;
     long bytes = bytesBelowLocalRows();
     try (View.Cursor marks = view(Table.MARKS, to + 1)) {
@@ -111,7 +110,7 @@ record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
         bytes = LogMarks.parse(place, marks.value()).getAppendedBytes();
       }
     }
-    try (View.Cursor rows = batch.scan(Table.EVENTS, Keys.of(id, counted), Keys.of(id, to))) {
+    try (View.Cursor rows = batch.scan(Table.EVENTS, place.eventKey(counted), place.eventKey(to))) {
       while (rows.next()) {
         bytes += rows.value().length;
       }

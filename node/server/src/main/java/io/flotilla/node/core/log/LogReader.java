@@ -49,7 +49,7 @@ public final class LogReader {
     this(view, KeyPrefix.of(view, partition), blocks);
   }
 
-  private LogReader(View view, KeyPrefix place, EvictedBlocks blocks) {
+  LogReader(View view, KeyPrefix place, EvictedBlocks blocks) {
     this.view = view;
     this.place = place;
     this.partition = place.partition();
@@ -140,7 +140,7 @@ public final class LogReader {
     return offset < now.getNextOffset() ? gapsBelow(now) : Long.MAX_VALUE;
   }
 
-  private static long gapsBelow(PartitionState state) {
+  static long gapsBelow(PartitionState state) {
     return Math.max(state.getCompaction().getIndexedOffset(), state.getGapsBelowOffset());
   }
 

@@ -3,7 +3,6 @@ package io.flotilla.node.core.log;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.model.PartitionId;
-import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.OverlayBatch;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
@@ -53,10 +52,10 @@ public final class LogReplay {
     } else if (command.hasImportBatches()) {
       log.importBatches(command.getImportBatches(), rows);
     }
-    long id = KeyPrefix.of(rows, partition).number();
+    KeyPrefix place = KeyPrefix.of(rows, partition);
     long end = log.state().getNextOffset();
     List<byte[]> keys = new ArrayList<>();
-    try (View.Cursor added = rows.scan(Table.EVENTS, Keys.of(id, offset), Keys.of(id, end))) {
+    try (View.Cursor added = rows.scan(Table.EVENTS, place.eventKey(offset), place.eventKey(end))) {
       while (added.next()) {
         appended.accept(partition, BatchRows.decode(partition, added.value()));
         keys.add(added.key());

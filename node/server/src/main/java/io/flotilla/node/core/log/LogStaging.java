@@ -13,6 +13,7 @@ import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
@@ -20,28 +21,40 @@ import java.util.TreeSet;
 
 /**
  * Stores the partition rows that a rebuild copies from another replica, until they replace the live
- * rows. Each partition is written under its next key prefix (see {@link KeyPrefix}). A batch with a
- * wrong checksum is rejected. Confined to the rebuild thread.
+ * rows. Each partition is written under its next key prefix (see {@link KeyPrefix}). From feature
+ * level 3 on, its events go to the {@link EventCopy} instead. A batch with a wrong checksum is
+ * rejected. Confined to the rebuild thread.
  */
 public final class LogStaging implements Staging {
 
   private final long group;
   private final Store store;
+  private final EventCopy events;
   private final Map<PartitionId, KeyPrefix> staged = new LinkedHashMap<>();
   private final Set<PartitionId> carried = new TreeSet<>();
 
-  public LogStaging(long group, Store store) {
+  public LogStaging(long group, Store store, EventCopy events) {
+    this.events = events;
     this.group = group;
     this.store = store;
   }
 
-  /** Deletes rows left by an interrupted rebuild. Call only while no rebuild is running. */
+  /**
+   * Deletes rows that an interrupted rebuild cannot continue with. Call only while no rebuild is
+   * running.
+   */
   public static void dropLeftovers(Store store) {
+    Set<Long> copied = new HashSet<>();
+    for (long group : CopyRows.groups(store)) {
+      CopyRows.partitions(store, group).values().forEach(one -> copied.add(one.getKeyPrefix()));
+    }
     try (WriteBatch batch = store.newBatch();
         View.Cursor rows = store.scan(Table.PARTITIONS, Keys.FIRST, Keys.last())) {
       while (rows.next()) {
         KeyPrefix place = new KeyPrefix(Keys.number(rows.key(), 0));
-        if (!place.equals(KeyPrefix.of(store, place.partition()))) {
+        if (copied.contains(place.number()) && !isLive(store, place)) {
+          place.clearExceptEvents(batch);
+        } else if (!isLive(store, place)) {
           place.clear(batch);
         }
       }
@@ -51,14 +64,29 @@ public final class LogStaging implements Staging {
     }
   }
 
+  private static boolean isLive(View view, KeyPrefix place) {
+    return KeyPrefix.of(view, place.partition()).number() == place.number();
+  }
+
   @Override
   public void clear() {
     try (WriteBatch batch = store.newBatch()) {
-      staged.values().forEach(place -> place.clear(batch));
+      staged.values().forEach(place -> clear(place, batch));
       store.commit(batch);
     }
+    staged.values().stream()
+        .filter(place -> !events.covers(place.partition()))
+        .forEach(place -> store.reclaim(Table.EVENTS, place.from(), place.to(), Long.MAX_VALUE));
     staged.clear();
     carried.clear();
+  }
+
+  private void clear(KeyPrefix place, WriteBatch batch) {
+    if (events.covers(place.partition())) {
+      place.clearExceptEvents(batch);
+    } else {
+      place.clear(batch);
+    }
   }
 
   @Override
@@ -70,20 +98,27 @@ public final class LogStaging implements Staging {
     if (!KeyPrefix.TABLES.contains(table)) {
       throw corrupt("rows of table " + table + " belong to no partition");
     }
-    try (WriteBatch batch = store.newBatch()) {
-      KeyPrefix place = place(PartitionId.of(partition), batch);
-      RowBlock.read(
-          block.asReadOnlyByteBuffer(),
-          (key, value) -> {
-            if (table == Table.EVENTS) {
-              BatchRows.checked(place.partition(), Keys.number(key, 0), value);
-            }
-            batch.put(table, place.key(key), value);
-          });
-      store.commit(batch);
+    try {
+      PartitionId id = PartitionId.of(partition);
+      if (table == Table.EVENTS && events.covers(id)) {
+        events.add(id, block);
+      } else {
+        events.write(batch -> stage(table, place(id, batch), block, batch));
+      }
     } catch (IllegalArgumentException e) {
       throw corrupt(String.valueOf(e.getMessage()));
     }
+  }
+
+  private static void stage(Table table, KeyPrefix place, ByteString block, WriteBatch batch) {
+    RowBlock.read(
+        block.asReadOnlyByteBuffer(),
+        (key, value) -> {
+          if (table == Table.EVENTS) {
+            BatchRows.checked(place.partition(), Keys.number(key, 0), value);
+          }
+          batch.put(table, place.key(key), value);
+        });
   }
 
   private void addCarried(ByteString block) {
@@ -100,10 +135,20 @@ public final class LogStaging implements Staging {
     KeyPrefix known = staged.get(id);
     if (known == null) {
       known = KeyPrefix.of(store, id).next();
-      known.clear(batch);
+      clear(known, batch);
       staged.put(id, known);
     }
     return known;
+  }
+
+  @Override
+  public void verify() {
+    staged.forEach(
+        (id, place) -> {
+          if (events.covers(id)) {
+            events.verify(id, new LogReader(store, place, EvictedBlocks.NONE).state());
+          }
+        });
   }
 
   /**
@@ -113,6 +158,7 @@ public final class LogStaging implements Staging {
   public void moveIn(WriteBatch batch) {
     for (PartitionId id : CarriedPartitions.by(group, store)) {
       if (!staged.containsKey(id)) {
+        events.drop(id, batch);
         LogReader.dropPartition(id, batch);
       }
     }
@@ -120,9 +166,10 @@ public final class LogStaging implements Staging {
     carried.forEach(id -> CarriedPartitions.add(group, id, batch));
     staged.forEach(
         (id, place) -> {
-          KeyPrefix.of(store, id).clear(batch);
-          place.move(batch);
+          KeyPrefix.of(store, id).clearExceptEvents(batch);
+          new KeyPrefix(place.number(), events.moveIn(place, batch)).move(batch);
         });
+    CopyRows.delete(group, batch);
     staged.clear(); // These rows are live now, so clear() must not delete them.
     carried.clear();
   }

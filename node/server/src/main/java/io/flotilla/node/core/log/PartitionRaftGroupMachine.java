@@ -236,7 +236,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
           if (bytes > 0) {
             // Thousands of tiny partitions are not worth a compaction each.
             long worth = bytes < RECLAIM_BYTES_MIN ? bytes : Long.MAX_VALUE;
-            store.reclaim(Table.EVENTS, place.from(), place.to(), worth);
+            store.reclaim(Table.EVENTS, place.eventKey(0), place.eventKey(Long.MAX_VALUE), worth);
           }
         });
     dropped.clear();

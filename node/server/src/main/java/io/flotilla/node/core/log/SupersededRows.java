@@ -97,7 +97,7 @@ final class SupersededRows {
 
   /** Removes events from one batch. Returns the bytes that this has cost. */
   private int compactBatch(long base, BitSet deltas, long logStartOffset) {
-    byte[] key = Keys.of(place.number(), base);
+    byte[] key = place.eventKey(base);
     byte[] row = batch.get(Table.EVENTS, key);
     if (row == null) {
       return 0; // Trimmed meanwhile.

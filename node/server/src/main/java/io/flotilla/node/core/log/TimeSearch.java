@@ -102,12 +102,11 @@ final class TimeSearch {
   }
 
   private @Nullable TimeHit inBatches(long block) {
-    long id = place.number();
     long from = Math.max(block << FAN_OUT_BITS, firstKept);
     long to = Math.min((block + 1) << FAN_OUT_BITS, end);
     while (from < to) {
       long first;
-      try (View.Cursor rows = view.scan(Table.EVENTS, Keys.of(id, from), Keys.of(id, to))) {
+      try (View.Cursor rows = view.scan(Table.EVENTS, place.eventKey(from), place.eventKey(to))) {
         boolean more = rows.next();
         PartitionState state = log.state(); // After the scan began: it has all that is local now.
         first = Math.max(from, Math.max(logStart, state.getLogStartOffset()));

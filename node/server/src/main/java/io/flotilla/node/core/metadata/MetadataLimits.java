@@ -24,6 +24,9 @@ public final class MetadataLimits {
   /** The feature level from which nodes serve Kafka clients. */
   public static final int KAFKA_LEVEL = 3;
 
+  /** The feature level from which a rebuild keeps the replica's events. */
+  public static final int EVENT_COPY_LEVEL = 3;
+
   /** The feature level that introduces the backup. */
   public static final int BACKUP_LEVEL = 3;
 

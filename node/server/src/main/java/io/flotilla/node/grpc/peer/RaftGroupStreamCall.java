@@ -16,6 +16,7 @@ import io.flotilla.proto.internal.v1.StreamRaftGroupRequest;
 import io.flotilla.proto.internal.v1.StreamRaftGroupResponse;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 
 /**
@@ -51,7 +52,8 @@ final class RaftGroupStreamCall {
             request.getRaftGroup(),
             request.getMinIndex(),
             request.getToken(),
-            request.getAfterChunk());
+            request.getAfterChunk(),
+            request.hasPosition() ? request.getPosition() : null);
     this.reader = export.reader();
     this.transport = transport;
     this.writer = new StreamWriter<>(transport, QuotaMeter.NONE);
@@ -66,14 +68,13 @@ final class RaftGroupStreamCall {
         () -> serial.execute(this::closed));
     serial.execute(
         () -> {
-          writer.send(
-              StreamRaftGroupResponse.newBuilder()
-                  .setStart(
-                      RaftGroupStart.newBuilder()
-                          .setToken(export.token())
-                          .setTerm(export.at().term())
-                          .setIndex(export.at().index()))
-                  .build());
+          RaftGroupStart.Builder start =
+              RaftGroupStart.newBuilder()
+                  .setToken(export.token())
+                  .setTerm(export.at().term())
+                  .setIndex(export.at().index());
+          Optional.ofNullable(export.plan()).ifPresent(start::setPlan);
+          writer.send(StreamRaftGroupResponse.newBuilder().setStart(start).build());
           pump();
         });
   }
@@ -117,7 +118,8 @@ final class RaftGroupStreamCall {
                 RaftGroupEnd.newBuilder()
                     .setChunks(totals.chunks())
                     .setBytes(totals.bytes())
-                    .setSum(totals.sum()))
+                    .setSum(totals.sum())
+                    .setMore(export.hasMore()))
             .build());
     complete = true;
     writer.complete();

@@ -1,7 +1,11 @@
 package io.flotilla.node.raft.disk;
 
+import io.flotilla.node.core.log.CarriedPartitions;
+import io.flotilla.node.core.log.LogReader;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -32,10 +36,15 @@ public final class RaftGroupRemovals {
 
   /** Call after the log is deleted and the group has stopped applying entries. */
   public void end(long group) {
+    List<PartitionId> partitions = CarriedPartitions.by(group, store);
     try (WriteBatch batch = store.newBatch()) {
       RaftGroupRows.drop(group, batch); // All rows: the group may return to this node.
       store.commit(batch);
     }
+    partitions.stream()
+        .map(PartitionId::topicId)
+        .distinct()
+        .forEach(topic -> LogReader.reclaimTopic(topic, store));
     dropped.add(group);
     begun.remove(group);
   }

@@ -3,6 +3,9 @@ package io.flotilla.node.raft.group;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.model.RaftGroupChunk;
 import io.flotilla.node.model.RaftGroupTotals;
+import io.flotilla.proto.state.v1.CopyPlan;
+import io.flotilla.proto.state.v1.CopyPosition;
+import org.jspecify.annotations.Nullable;
 
 /** Fetches a group's rows from another replica, for a rebuild. Implemented in a higher layer. */
 public interface RebuildSource {
@@ -13,8 +16,9 @@ public interface RebuildSource {
    * @param minIndex the rows must hold the effects of this entry
    * @param token identifies an interrupted stream to resume; 0 = none
    * @param afterChunk the last chunk that was received from that stream
+   * @param position the events that this replica has
    */
-  record Pull(long group, long minIndex, long token, long afterChunk) {}
+  record Pull(long group, long minIndex, long token, long afterChunk, CopyPosition position) {}
 
   /** Receives the stream in order, on the fetching thread. An exception from it ends the stream. */
   interface Sink {
@@ -23,13 +27,18 @@ public interface RebuildSource {
      *
      * @param token the stream's token; if it differs from the requested one, the copy restarts
      * @param at the last entry that the rows include
+     * @param plan the answer to the position; null if the peer has ignored it, and sends all rows
      */
-    void started(long token, Applied at);
+    void started(long token, Applied at, @Nullable CopyPlan plan);
 
     void chunk(RaftGroupChunk chunk);
 
-    /** Called last, with the sender's totals for the whole stream, including resumed parts. */
-    void ended(RaftGroupTotals totals);
+    /**
+     * Called last, with the sender's totals for the whole stream, including resumed parts.
+     *
+     * @param more the time did not suffice for all events
+     */
+    void ended(RaftGroupTotals totals, boolean more);
   }
 
   /**

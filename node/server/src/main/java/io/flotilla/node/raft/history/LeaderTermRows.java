@@ -43,6 +43,14 @@ public final class LeaderTermRows {
     return new LeaderTerms(List.copyOf(terms));
   }
 
+  /** The last command that a group has applied, as {@link LeaderTerms#parse} reads it. */
+  public static ByteString lastCommand(View view, long group) {
+    LeaderTerms.Term last = read(view, group).last();
+    return last == null
+        ? ByteString.EMPTY
+        : ByteString.copyFrom(LeaderTerms.EMPTY.plus(last).toBytes());
+  }
+
   static void put(WriteBatch batch, long group, LeaderTerms.Term term) {
     batch.put(Table.RAFT, Keys.of(group, term.number()), Keys.of(term.leader(), term.lastIndex()));
   }
@@ -78,6 +86,11 @@ public final class LeaderTermRows {
         throw FlotillaException.corrupt(
             "the history has more than " + LeaderTerms.TERMS_MAX + " terms");
       }
+    }
+
+    @Override
+    public void verify() {
+      rows.verify();
     }
 
     @Override

@@ -74,11 +74,16 @@ public record LeaderTerms(List<Term> terms) {
   }
 
   /** Whether the last of these commands is certainly not in this history. */
-  boolean lacks(Term commands) {
+  public boolean lacks(Term commands) {
     Term own = term(commands.number);
     return own == null
         ? !hasForgotten(commands.number)
         : own.leader != commands.leader || own.lastIndex < commands.lastIndex;
+  }
+
+  /** Whether the last of these commands is certainly in this history. */
+  public boolean contains(Term commands) {
+    return term(commands.number) != null && !lacks(commands);
   }
 
   /** Whether this committed history lacks these commands, and can never get them. */

@@ -16,6 +16,7 @@ import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Rows from another replica are staged beside a partition's own rows until they replace them. */
@@ -23,7 +24,13 @@ class LogStagingTest {
 
   private final Machine old = new Machine();
   private final Machine peer = new Machine();
-  private final LogStaging staging = new LogStaging(1000, old.store);
+  private final EventCopy copy = new EventCopy(1000, old.store);
+  private final LogStaging staging = new LogStaging(1000, old.store, copy);
+
+  @BeforeEach
+  void startTheCopy() {
+    copy.start(false);
+  }
 
   private void append(Machine machine, PartitionId id, int batches) {
     for (int i = 0; i < batches; i++) {

@@ -1,0 +1,128 @@
+package io.flotilla.node.raft;
+
+import io.flotilla.node.core.log.EventCopy;
+import io.flotilla.node.disk.DiskStatus;
+import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.raft.group.RaftListener;
+import io.flotilla.node.store.Store;
+import java.util.Set;
+import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps one attempt of a rebuild from filling the disk. It begins only if all missing events fit
+ * beside those of the running rebuilds, and stops before publishing would be refused.
+ *
+ * <p>A replica that was away for long may hold events that its peers have deleted since. If the
+ * copy fits only without them, they are deleted first. That loses nothing: a majority has gone on
+ * without this replica. Confined to the rebuild thread; any thread may read the progress.
+ */
+final class RebuildSpace implements Rebuild.Space {
+  private static final Logger LOG = LoggerFactory.getLogger(RebuildSpace.class);
+
+  /** So much is copied even to a full disk. The copy may bring the deletion that frees it. */
+  private static final long ALWAYS_BYTES = 4 << 20;
+
+  /** For what is written between two readings of the free space. */
+  private static final long MARGIN_BYTES = 16 << 20;
+
+  /** The rebuild must wait for disk space. */
+  static final class Lacking extends RuntimeException {
+    Lacking(long needed, long spare) {
+      super(
+          "the copy needs %d MiB, and the disk has %d MiB to spare"
+              .formatted(Math.max(1, needed >> 20), Math.max(0, spare >> 20)));
+    }
+  }
+
+  private final long group;
+  private final Store store;
+  private final EventCopy events;
+  private final RaftListener listener;
+  private final Set<RebuildSpace> admitted;
+  private final LongAdder copiedBytes;
+  private volatile long bytesLeft = -1;
+  private final LongAdder taken = new LongAdder();
+
+  /**
+   * @param admitted the running rebuilds of this node; guarded by itself
+   * @param copiedBytes counts the bytes of all rebuilds
+   */
+  RebuildSpace(
+      long group,
+      Store store,
+      EventCopy events,
+      RaftListener listener,
+      Set<RebuildSpace> admitted,
+      LongAdder copiedBytes) {
+    this.copiedBytes = copiedBytes;
+    this.group = group;
+    this.store = store;
+    this.events = events;
+    this.listener = listener;
+    this.admitted = admitted;
+  }
+
+  /** -1 if it is not known. */
+  long bytesLeft() {
+    return bytesLeft;
+  }
+
+  @Override
+  public void reserve(long bytes) {
+    bytesLeft = bytes;
+    makeRoom(bytes);
+    long spare = spare() + listener.disk().keptLogBytes();
+    synchronized (admitted) {
+      if (!admitted.contains(this)) {
+        spare -= admitted.stream().mapToLong(RebuildSpace::bytesLeft).sum();
+      }
+      if (bytes > Math.max(ALWAYS_BYTES, spare)) {
+        throw new Lacking(bytes, spare);
+      }
+      admitted.add(this);
+    }
+  }
+
+  private void makeRoom(long bytes) {
+    long lacking = bytes - spare() - listener.disk().keptLogBytes();
+    if (bytes > ALWAYS_BYTES
+        && lacking > 0
+        && !events.isOffline()
+        && lacking <= events.obsoleteBytes()) {
+      LOG.warn("deleting outdated events to make room for a rebuild raftGroup={}", group);
+      events.goOffline();
+      listener.rebuilding(group); // Closes its partitions, which then stay closed.
+      listener.rebuilt(group);
+    }
+    events.deleteObsolete();
+  }
+
+  @Override
+  public void take(long bytes) {
+    long left = bytesLeft;
+    taken.add(bytes);
+    copiedBytes.add(bytes);
+    if (taken.sum() > ALWAYS_BYTES && bytes > spare() && group != RaftGroupIds.METADATA) {
+      throw new Lacking(Math.max(bytes, left), spare());
+    }
+    bytesLeft = left < 0 ? left : Math.max(0, left - bytes);
+  }
+
+  private long spare() {
+    DiskStatus disk = listener.disk();
+    return disk.freeBytes() - disk.rejectBelow() - store.bytesSinceFlush() - MARGIN_BYTES;
+  }
+
+  /** Whether rows have arrived. */
+  boolean isUsed() {
+    return taken.sum() > 0;
+  }
+
+  void release() {
+    synchronized (admitted) {
+      admitted.remove(this);
+    }
+  }
+}

@@ -80,7 +80,7 @@ function Whole({ page }: { page: NodesPage }) {
           that, no node can be rolled back.
         </p>
       )}
-      {page.runningMoves.length + page.stuckMoves.length > 0 && <h2>Replica moves</h2>}
+      {page.runningMoves.length + page.stuckMoves.length > 0 && <h2>Replicas that move or catch up</h2>}
       {page.stuckMoves.map((move) => (
         <p key={move}>
           <Status tone="warn">stuck</Status> {move}

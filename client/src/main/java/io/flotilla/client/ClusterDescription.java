@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  *     disk is missing until it has caught up
  * @param clock the time on the node that answered; null unless replicas were requested
  * @param features which features may be used
- * @param runningMoves the replicas that are moving to other nodes, as text; empty unless replicas
- *     were requested
+ * @param runningMoves the progress of each running operation, and the replicas that are moving to
+ *     other nodes, as text; empty unless replicas were requested
  * @param stuckMoves the replicas that are missing, or should move but cannot, with the reasons, as
  *     text; empty unless replicas were requested
  * @param securityWarnings such as an expiring certificate; empty unless replicas were requested

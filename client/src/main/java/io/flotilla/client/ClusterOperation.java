@@ -1,21 +1,35 @@
 package io.flotilla.client;
 
+import java.time.Duration;
+
 /**
  * A set of replica moves with one cause: a drain, a node replacement, a change of a replication
- * factor, or balancing. A {@link Restore} is an operation, too.
+ * factor, or balancing. A node that catches up and a {@link Restore} are operations, too.
  *
- * @param id {@code drain-NODE}, {@code replace-NODE}, {@code replicas-TOPIC}, {@code balance} or
- *     {@code restore-NUMBER}
+ * @param id {@code drain-NODE}, {@code replace-NODE}, {@code catch-up-NODE}, {@code
+ *     replicas-TOPIC}, {@code balance} or {@code restore-NUMBER}
  * @param goal the goal of the operation, as text
  * @param raftGroups Raft groups that still have to move; balancing plans only a few at a time. For
  *     a restore: its unfinished topics, at least 1
- * @param replicaBytes the total bytes of these groups, counting one replica each, as of the last
- *     minute
+ * @param replicaBytes about the bytes that are still to be copied, counting one replica of each
+ *     group
  * @param waiting whether all of these groups are blocked now
  * @param obstacle why the operation or one of its groups is blocked; empty: none is blocked
+ * @param timeLeft an estimate from the last minute's progress; zero: not known, or no progress
  */
 public record ClusterOperation(
-    String id, String goal, int raftGroups, long replicaBytes, boolean waiting, String obstacle) {
+    String id,
+    String goal,
+    int raftGroups,
+    long replicaBytes,
+    boolean waiting,
+    String obstacle,
+    Duration timeLeft) {
+  /** An operation whose time left is not known. */
+  public ClusterOperation(
+      String id, String goal, int raftGroups, long replicaBytes, boolean waiting, String obstacle) {
+    this(id, goal, raftGroups, replicaBytes, waiting, obstacle, Duration.ZERO);
+  }
 
   /** Whether it is a restore. {@link Backups#listRestores} has its details. */
   public boolean isRestore() {

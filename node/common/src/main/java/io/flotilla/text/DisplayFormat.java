@@ -120,4 +120,12 @@ public final class DisplayFormat {
   private static boolean reorders(char c) {
     return (c >= 0x2028 && c <= 0x202E) || (c >= 0x2066 && c <= 0x2069);
   }
+
+  /** {@code 3 Raft groups left, 1.5 GiB, about 2m}. A time of zero is left out. */
+  public static String left(int number, String noun, long bytes, Duration time) {
+    return count(number, noun)
+        + " left, "
+        + bytes(bytes)
+        + (time.isZero() ? "" : ", about " + span(time));
+  }
 }

@@ -54,7 +54,7 @@ public enum Check {
   REPLICAS_STUCK(
       "ReplicasStuck",
       false,
-      "bring back the node that is named, or add one; more: flotilla cluster balance --dry-run"),
+      "bring back the named node, free its disk, or add a node; more: flotilla operation list"),
   FOLLOWERS_BEHIND(
       "FollowersBehind", false, "look at that node's disk and processor; if it catches up, wait"),
   DISK_FULL_SOON(

@@ -102,7 +102,8 @@ record ClusterAdminCalls(UnaryCalls unary, Duration timeout) {
                     operation.getRaftGroupCount(),
                     operation.getReplicaBytes(),
                     operation.getWaiting(),
-                    operation.getObstacle()))
+                    operation.getObstacle(),
+                    Duration.ofMillis(operation.getTimeLeftMs())))
         .toList();
   }
 

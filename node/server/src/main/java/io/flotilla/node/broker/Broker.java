@@ -159,7 +159,7 @@ public final class Broker {
             node.disk(),
             grouping.partitions(),
             node.facts(),
-            node.replicas()::stuck,
+            node.replicas(),
             report,
             Time.SYSTEM);
     ImageWait images = new ImageWait(router.metadataGroup().images(), ownWork);

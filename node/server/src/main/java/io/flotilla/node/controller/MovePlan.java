@@ -45,6 +45,9 @@ final class MovePlan {
   /** A destination node that does not respond for this long is abandoned. */
   private static final Duration DESTINATION_SILENT_MAX = Duration.ofSeconds(30);
 
+  /** It gets a second more for so many bytes that it has copied, so a restart wastes no copy. */
+  private static final long COPIED_BYTES_A_SECOND = 32 << 20;
+
   /** Nodes that differ by less than this share of the mean are balanced. */
   private static final double GAP_MIN = 0.2;
 
@@ -59,6 +62,7 @@ final class MovePlan {
 
   private final MetadataImage image;
   private final Map<Integer, NodeState> states;
+  private final Map<Long, RaftGroupTraffic.Use> uses;
   private final RaftGroupShares shares;
   private final Map<Integer, NodeLoad> loads;
   private final DiskRoom disks;
@@ -79,6 +83,7 @@ final class MovePlan {
       Map<Long, RaftGroupTraffic.Use> uses) {
     this.image = image;
     this.states = states;
+    this.uses = uses;
     this.shares = new RaftGroupShares(image, uses);
     this.loads = NodeLoad.of(image, image.nodes().values(), shares::of);
     this.disks = new DiskRoom(image, states, uses);
@@ -231,9 +236,18 @@ final class MovePlan {
   boolean mustLeave(RaftGroupInfo group, int node) {
     NodeState state = state(node);
     boolean arrived = group.nodeIds().contains(node);
-    return state.drained()
-        || destinations.isLost(state)
-        || (!arrived && (state.full() || state.silent().compareTo(DESTINATION_SILENT_MAX) > 0));
+    return state.drained() || destinations.isLost(state) || (!arrived && cannotArrive(group, node));
+  }
+
+  private boolean cannotArrive(RaftGroupInfo group, int node) {
+    NodeState state = state(node);
+    RaftGroupTraffic.Use use = uses.getOrDefault(group.group(), RaftGroupTraffic.Use.NONE);
+    RaftGroupTraffic.Backlog left = use.backlog(node);
+    long copied = Math.max(0, use.stored() - left.bytes());
+    Duration patience = DESTINATION_SILENT_MAX.plusSeconds(copied / COPIED_BYTES_A_SECOND);
+    return state.full()
+        || state.silent().compareTo(patience) > 0
+        || (!left.obstacle().isEmpty() && left.bytes() > state.spareBytes());
   }
 
   /** Whether it is neither moving nor blocked. */

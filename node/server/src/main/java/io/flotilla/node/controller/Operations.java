@@ -21,12 +21,14 @@ import java.util.function.Supplier;
 
 /**
  * The current replica moves, grouped by cause: a drained node, an unresponsive node, a change of a
- * topic's number of replicas, or balancing for all other moves. Derived from the metadata and a
- * {@link MovePlan}, and never stored. Pure; not thread-safe.
+ * topic's number of replicas, or balancing for all other moves. A node whose replicas catch up is
+ * an operation, too. Derived from the metadata and a {@link MovePlan}, and never stored. Pure; not
+ * thread-safe.
  */
 public final class Operations {
 
   static final String BALANCE = "balance";
+  static final String CATCH_UP = "catch-up-";
 
   private static final int LISTED_MAX = 1_000;
   private static final int NAMED_MAX = 20;
@@ -36,7 +38,7 @@ public final class Operations {
    * The moves that have the same cause.
    *
    * @param groups the Raft groups that still have to move; 0 when the operation is done
-   * @param bytes the size of one replica of each group, summed
+   * @param bytes what is still to be copied, for one replica of each group
    * @param waiting none of the moves can proceed now
    * @param obstacle why the operation or one of its groups waits; empty if none waits
    */
@@ -46,6 +48,7 @@ public final class Operations {
   private final MetadataImage image;
   private final MovePlan plan;
   private final Map<Long, RaftGroupTraffic.Use> uses;
+  private final Map<Long, String> obstacles;
   private final List<Operation> all = new ArrayList<>();
 
   /** For each operation id, a function that builds the cancel command, or throws. */
@@ -55,11 +58,22 @@ public final class Operations {
     this.image = image;
     this.plan = plan;
     this.uses = uses;
+    this.obstacles = new HashMap<>(plan.obstacles());
+    for (RaftGroupInfo group : image.groups().values()) {
+      for (int node : group.wantedNodes()) {
+        String why = use(group).backlog(node).obstacle();
+        if (!why.isEmpty() && plan.state(node).responds()) {
+          obstacles.putIfAbsent(group.group(), "node " + node + " cannot copy it: " + why);
+        }
+      }
+    }
     for (NodeInfo node : image.nodes().values()) {
       if (node.draining()) {
         addDrain(node);
       } else if (!plan.state(node.nodeId()).responds()) {
         addReplacement(node.nodeId());
+      } else {
+        addCatchUp(node.nodeId());
       }
     }
     addBalance();
@@ -126,6 +140,48 @@ public final class Operations {
     }
   }
 
+  private void addCatchUp(int node) {
+    String id = CATCH_UP + node;
+    List<RaftGroupInfo> left =
+        groups(group -> group.nodeIds().contains(node) && use(group).backlog(node).behind());
+    if (!left.isEmpty()) {
+      long bytes = left.stream().mapToLong(group -> use(group).backlog(node).bytes()).sum();
+      List<String> obstacles =
+          left.stream()
+              .filter(group -> !use(group).backlog(node).obstacle().isEmpty())
+              .map(group -> image.nameOfGroup(group) + ": " + use(group).backlog(node).obstacle())
+              .toList();
+      String goal = "bring node " + node + " up to date";
+      all.add(
+          new Operation(
+              id,
+              goal,
+              left.size(),
+              bytes,
+              obstacles.size() == left.size(),
+              obstacles.isEmpty() ? "" : obstacles.get(0)));
+      refuse(id, "it ends when node " + node + " has caught up");
+    }
+  }
+
+  private RaftGroupTraffic.Use use(RaftGroupInfo group) {
+    return uses.getOrDefault(group.group(), RaftGroupTraffic.Use.NONE);
+  }
+
+  /** What the new replica of a group lacks; everything, if the move has not begun. */
+  private long bytesLeft(RaftGroupInfo group) {
+    return group.wantedNodes().stream()
+        .filter(node -> !group.nodeIds().contains(node))
+        .mapToLong(node -> use(group).backlog(node).bytes())
+        .max()
+        .orElse(use(group).stored());
+  }
+
+  /** Why each group's move or rebuild is blocked. */
+  Map<Long, String> obstacles() {
+    return obstacles;
+  }
+
   private void addReplicas(TopicInfo topic, List<RaftGroupInfo> groups) {
     String id = "replicas-" + topic.name();
     String goal = "set the replicas of " + topic.name() + " to " + topic.replicationFactor();
@@ -182,7 +238,7 @@ public final class Operations {
    * @param idle the reason to report if nothing moves and the plan names no obstacle
    */
   private void add(String id, String goal, List<RaftGroupInfo> left, String idle) {
-    Map<Long, String> obstacles = plan.obstacles();
+
     boolean waiting =
         !left.isEmpty()
             && left.stream().noneMatch(g -> plan.changes(g) && !obstacles.containsKey(g.group()));
@@ -192,10 +248,7 @@ public final class Operations {
             .findFirst()
             .map(group -> image.nameOfGroup(group) + ": " + obstacles.get(group.group()))
             .orElse(waiting ? idle : "");
-    long bytes =
-        left.stream()
-            .mapToLong(g -> uses.getOrDefault(g.group(), RaftGroupTraffic.Use.NONE).stored())
-            .sum();
+    long bytes = left.stream().mapToLong(this::bytesLeft).sum();
     all.add(new Operation(id, goal, left.size(), bytes, waiting, obstacle));
   }
 

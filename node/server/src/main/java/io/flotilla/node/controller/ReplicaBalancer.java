@@ -19,6 +19,7 @@ import io.flotilla.proto.state.v1.MoveRaftGroups;
 import io.flotilla.proto.state.v1.RaftGroupMove;
 import io.flotilla.proto.state.v1.RemoveNode;
 import io.flotilla.task.TaskThread;
+import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -49,6 +50,9 @@ public final class ReplicaBalancer implements AutoCloseable {
   private static final Duration RESPONSE_MAX = Duration.ofSeconds(10);
   private static final int OBSTACLES_MAX = 100;
   private static final int MOVES_MAX = 1_000;
+
+  /** For so long after its return, a node may turn out to be behind. */
+  private static final Duration RETURNED = Duration.ofSeconds(30);
 
   /**
    * The replicas that some nodes still hold.
@@ -81,6 +85,8 @@ public final class ReplicaBalancer implements AutoCloseable {
   private final RaftGroupTraffic traffic;
   private volatile List<String> stuck = List.of();
   private volatile int stuckGroups;
+  private final TimeLeft timeLeft = new TimeLeft();
+  private volatile List<Operations.Operation> unfinished = List.of();
   private volatile long pausedUntilNanos = System.nanoTime();
   private final TaskThread thread =
       new TaskThread("flotilla-moves", "could not plan replica moves; retrying");
@@ -113,6 +119,7 @@ public final class ReplicaBalancer implements AutoCloseable {
       traffic.forget();
       stuck = List.of();
       stuckGroups = 0;
+      unfinished = List.of();
       return;
     }
     MetadataImage now = image.get();
@@ -120,10 +127,20 @@ public final class ReplicaBalancer implements AutoCloseable {
     new VoterPlan(now, states(now), raft.members().of(RaftGroupIds.METADATA), limits.replaceAfter())
         .next()
         .ifPresent(change -> await(MetadataCommand.newBuilder().setChangeVoters(change)));
-    traffic.sample(now.groups().keySet());
+    boolean often =
+        unfinished.stream()
+                .anyMatch(one -> !one.waiting() || one.id().startsWith(Operations.CATCH_UP))
+            || states(now).values().stream()
+                .anyMatch(node -> node.responds() && node.answering().compareTo(RETURNED) < 0);
+    boolean sampled = traffic.sample(now.groups().keySet(), often);
     MovePlan plan = plan(now);
-    stuck = obstacles(now, now.groups().values(), plan);
-    stuckGroups = plan.obstacles().size();
+    Operations operations = new Operations(now, plan, traffic.uses());
+    unfinished = operations.list().stream().filter(one -> one.groups() > 0).toList();
+    if (sampled) {
+      timeLeft.sample(unfinished, System.nanoTime());
+    }
+    stuck = obstacles(now, now.groups().values(), operations.obstacles());
+    stuckGroups = operations.obstacles().size();
     if (!plan.moves().isEmpty()) {
       for (RaftGroupMove move : plan.moves()) {
         LOG.info(
@@ -176,7 +193,26 @@ public final class ReplicaBalancer implements AutoCloseable {
     return now;
   }
 
-  /** The blocked replica moves, with reasons; empty except on the metadata leader. */
+  /** About when an operation ends; zero if that is not known. */
+  public Duration timeLeft(String operation) {
+    return timeLeft.of(operation);
+  }
+
+  /** A sentence for each running operation; empty except on the metadata leader. */
+  public List<String> progress() {
+    return unfinished.stream()
+        .filter(one -> !one.waiting())
+        .limit(OBSTACLES_MAX)
+        .map(
+            one ->
+                one.goal()
+                    + ": "
+                    + DisplayFormat.left(
+                        one.groups(), "Raft group", one.bytes(), timeLeft(one.id())))
+        .toList();
+  }
+
+  /** The blocked replica moves and rebuilds, with reasons; empty except on the metadata leader. */
   public List<String> stuck() {
     return stuck;
   }
@@ -187,11 +223,11 @@ public final class ReplicaBalancer implements AutoCloseable {
   }
 
   private static List<String> obstacles(
-      MetadataImage now, Collection<RaftGroupInfo> groups, MovePlan plan) {
+      MetadataImage now, Collection<RaftGroupInfo> groups, Map<Long, String> obstacles) {
     return groups.stream()
-        .filter(group -> plan.obstacles().containsKey(group.group()))
+        .filter(group -> obstacles.containsKey(group.group()))
         .limit(OBSTACLES_MAX)
-        .map(group -> now.nameOfGroup(group) + ": " + plan.obstacles().get(group.group()))
+        .map(group -> now.nameOfGroup(group) + ": " + obstacles.get(group.group()))
         .toList();
   }
 
@@ -378,7 +414,7 @@ public final class ReplicaBalancer implements AutoCloseable {
                     now.visiblePartitions(group).size()
                         * (int) nodes.stream().filter(n -> group.isPlacedOn(n.peerId())).count())
             .sum(),
-        drained ? obstacles(now, held, plan) : List.of(),
+        drained ? obstacles(now, held, plan.obstacles()) : List.of(),
         draining);
   }
 

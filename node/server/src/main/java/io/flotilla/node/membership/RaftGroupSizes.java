@@ -2,6 +2,8 @@ package io.flotilla.node.membership;
 
 import io.flotilla.node.controller.RaftGroupBytes;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.model.NodeIdentity;
+import io.flotilla.node.raft.group.RebuildStatus;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.DescribeRaftGroupsRequest;
 import io.flotilla.proto.internal.v1.DescribeRaftGroupsResponse;
@@ -30,10 +32,13 @@ public record RaftGroupSizes(Router router, Recovery recovery)
     responses.addAll(
         PeerPoll.askOthers(router, RESPONSE_MAX, peer -> peer.describeRaftGroups(request)));
     Map<Long, RaftGroupBytes> sizes = new HashMap<>();
-    responses.stream()
-        .flatMap(response -> response.getCopiesList().stream())
-        .filter(this::isWhole)
-        .forEach(copy -> sizes.merge(copy.getRaftGroup(), bytes(copy), RaftGroupBytes::larger));
+    for (DescribeRaftGroupsResponse response : responses) {
+      int node = NodeIdentity.nodeIdOf(response.getPeer());
+      response.getCopiesList().stream()
+          .filter(copy -> isWhole(copy) || copy.hasRebuildBytesLeft())
+          .forEach(
+              copy -> sizes.merge(copy.getRaftGroup(), bytes(node, copy), RaftGroupBytes::larger));
+    }
     return sizes;
   }
 
@@ -43,10 +48,16 @@ public record RaftGroupSizes(Router router, Recovery recovery)
     return group != null && copy.getPartitionsCount() >= group.partitions().size();
   }
 
-  private static RaftGroupBytes bytes(RaftGroupCopy copy) {
+  private static RaftGroupBytes bytes(int node, RaftGroupCopy copy) {
     List<PartitionCopy> partitions = copy.getPartitionsList();
+    long appended = partitions.stream().mapToLong(PartitionCopy::getAppendedBytes).sum();
+    RebuildStatus rebuild =
+        copy.hasRebuildBytesLeft()
+            ? new RebuildStatus(copy.getRebuildBytesLeft(), copy.getRebuildObstacle())
+            : null;
     return new RaftGroupBytes(
         partitions.stream().mapToLong(PartitionCopy::getStoredBytes).sum(),
-        partitions.stream().mapToLong(PartitionCopy::getAppendedBytes).sum());
+        appended,
+        Map.of(node, new RaftGroupBytes.Progress(appended, rebuild)));
   }
 }

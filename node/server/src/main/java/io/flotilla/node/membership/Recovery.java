@@ -11,6 +11,7 @@ import io.flotilla.node.partition.PartitionSet;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.raft.group.RebuildStatus;
 import io.flotilla.node.raft.history.LeaderTerms;
 import io.flotilla.node.router.MetadataRaftGroup;
 import io.flotilla.proto.internal.v1.DescribeRaftGroupsResponse;
@@ -80,7 +81,7 @@ public final class Recovery implements AutoCloseable {
       CopyState state = replica == null ? null : replica.copy();
       if (state != null) {
         copies.addCopies(
-            RaftGroupCopy.newBuilder()
+            withRebuild(group)
                 .setRaftGroup(group)
                 .setRecoveries(raft.recoveries(group))
                 .setLeader(state.leader())
@@ -93,6 +94,14 @@ public final class Recovery implements AutoCloseable {
       }
     }
     return copies.build();
+  }
+
+  private RaftGroupCopy.Builder withRebuild(long group) {
+    RebuildStatus status = raft.rebuilds().status(group);
+    RaftGroupCopy.Builder copy = RaftGroupCopy.newBuilder();
+    return status == null
+        ? copy
+        : copy.setRebuildBytesLeft(status.bytesLeft()).setRebuildObstacle(status.obstacle());
   }
 
   private static PartitionCopy copy(LogEnd end) {

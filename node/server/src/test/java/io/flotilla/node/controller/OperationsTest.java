@@ -121,6 +121,45 @@ class OperationsTest {
     assertThat(only().waiting()).isFalse();
   }
 
+  private void lacks(long group, int node, long bytes, String obstacle) {
+    var backlog = new RaftGroupTraffic.Backlog(bytes, true, obstacle);
+    uses.put(group, new RaftGroupTraffic.Use(100L << 30, 0, Map.of(node, backlog)));
+  }
+
+  @Test
+  void aNodeThatCatchesUpShowsItsBytesItsTimeAndItsObstacle() {
+    nodes(FIT, FIT, FIT);
+    topic(ORDERS, 3);
+    group(1000, List.of(1, 2, 3), STAYS);
+    TimeLeft time = new TimeLeft();
+    lacks(1000, 3, 900, "");
+    time.sample(operations().list(), 0);
+    assertThat(time.of("catch-up-3")).isZero();
+
+    lacks(1000, 3, 600, "");
+    time.sample(operations().list(), Duration.ofSeconds(10).toNanos());
+    assertThat(only())
+        .isEqualTo(new Operation("catch-up-3", "bring node 3 up to date", 1, 600, false, ""));
+    assertThat(time.of("catch-up-3")).hasSeconds(20);
+
+    lacks(1000, 3, 600, "no space");
+    assertThat(only().waiting()).isTrue();
+    assertThat(operations().obstacles()).containsEntry(1000L, "node 3 cannot copy it: no space");
+  }
+
+  @Test
+  void aMoveThatHasCopiedMuchWaitsForARestartOfItsDestination() {
+    nodes(FIT, FIT, DRAINED, new NodeState(false, false, Duration.ofMinutes(2), Duration.ZERO));
+    topic(ORDERS, 3);
+    group(1000, List.of(1, 2, 3), List.of(1, 2, 4));
+    lacks(1000, 4, 50L << 30, "");
+    assertThat(only().bytes()).isEqualTo(50L << 30);
+    assertThat(only().obstacle()).isEmpty();
+
+    lacks(1000, 4, 100L << 30, "");
+    assertThat(only().obstacle()).contains("its replica on node 4 cannot move");
+  }
+
   @Test
   void aSilentNodeIsReplacedOnceItIsLost() {
     nodes(FIT, SILENT, FIT, FIT);

@@ -25,8 +25,8 @@ class RaftGroupTrafficTest {
     for (int i = 0; i < count; i++) {
       time.pass(Duration.ofSeconds(1));
       appended += bytesEach;
-      told.put(1000L, new RaftGroupBytes(77, appended));
-      traffic.sample(GROUPS);
+      told.put(1000L, new RaftGroupBytes(77, appended, Map.of()));
+      traffic.sample(GROUPS, false);
     }
   }
 
@@ -52,13 +52,13 @@ class RaftGroupTrafficTest {
 
   @Test
   void anUnresponsiveNodeKeepsItsLastValuesAndRemovedGroupsHaveNone() {
-    told.put(1001L, new RaftGroupBytes(99, 100));
+    told.put(1001L, new RaftGroupBytes(99, 100, Map.of()));
     seconds(70, 1_000);
     told.remove(1001L);
     seconds(70, 1_000);
     assertThat(traffic.uses().get(1001L)).isEqualTo(new RaftGroupTraffic.Use(99, 0));
     time.pass(Duration.ofSeconds(70));
-    traffic.sample(Set.of(1000L));
+    traffic.sample(Set.of(1000L), false);
     assertThat(traffic.uses()).containsOnlyKeys(1000L);
   }
 }

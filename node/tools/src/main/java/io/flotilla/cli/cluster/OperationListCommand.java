@@ -11,6 +11,8 @@ import io.flotilla.cli.output.Text;
 import io.flotilla.client.ClusterOperation;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.Restore;
+import io.flotilla.text.DisplayFormat;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +25,7 @@ import picocli.CommandLine.Command;
       "",
       "drain-4          Node 4 is being drained, until it holds no replicas.",
       "replace-2        Node 2 does not answer. Once it is lost, its replicas are rebuilt.",
+      "catch-up-3       Node 3 copies the events that it has missed.",
       "replicas-orders  The topic orders gets more replicas, or fewer.",
       "balance          Replicas move to balance load, disks or racks, a few at a time.",
       "restore-7        Topics are restored from a backup, or this cluster is a standby.",
@@ -38,14 +41,16 @@ final class OperationListCommand extends ClusterAction<List<OperationListCommand
       "there are no operations: no replica needs to move, and no restore runs";
 
   /** One operation. */
-  @Doc("An operation: all replica moves that have the same cause, or a restore.")
+  @Doc("An operation: all replica moves that have the same cause, a catch-up, or a restore.")
   record Row(
-      @Doc("drain-NODE, replace-NODE, replicas-TOPIC, balance or restore-NUMBER.") String id,
+      @Doc("drain-NODE, replace-NODE, catch-up-NODE, replicas-TOPIC, balance or restore-NUMBER.")
+          String id,
       @Doc("A description of its goal.") String goal,
       @Doc("Raft groups that still have to move; for a restore, its unfinished topics.")
           int raftGroups,
-      @Doc("Bytes of one replica of each of these groups, as of the last minute.")
+      @Doc("About the bytes still to be copied, for one replica of each of these groups.")
           long replicaBytes,
+      @Doc("An estimate of the time left, in milliseconds; 0 if it is not known.") long timeLeftMs,
       @Doc("running, waiting or done; for a restore also failed or following.") String state,
       @Doc("Why it or one of its groups is waiting; empty if none is.") String obstacle) {
 
@@ -56,6 +61,7 @@ final class OperationListCommand extends ClusterAction<List<OperationListCommand
           operation.goal(),
           operation.raftGroups(),
           operation.replicaBytes(),
+          operation.timeLeft().toMillis(),
           restore == Restore.State.FAILED
               ? "failed"
               : restore == Restore.State.FOLLOWING ? "following" : moving,
@@ -95,6 +101,12 @@ final class OperationListCommand extends ClusterAction<List<OperationListCommand
                 .text("GOAL", Row::goal)
                 .number("LEFT", Row::left)
                 .number("SIZE", row -> Text.bytes(row.replicaBytes()))
+                .number(
+                    "TIME",
+                    row ->
+                        row.timeLeftMs() == 0
+                            ? null
+                            : DisplayFormat.span(Duration.ofMillis(row.timeLeftMs())))
                 .text("STATE", Row::state)
                 .render(rows, wide));
     rows.stream()

@@ -9,11 +9,11 @@ import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
-import io.flotilla.cli.output.Text;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ClusterOperation;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.Restore;
+import io.flotilla.text.DisplayFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -73,11 +73,14 @@ final class OperationWatchCommand extends ClusterAction<OperationWatchCommand.Ou
         seen.addAll(ids(left));
         ClusterOperation first = left.get(0);
         progress.showAndPause(
-            "%s: %s left, %s%s"
+            "%s: %s%s"
                 .formatted(
                     first.id(),
-                    Text.count(first.raftGroups(), first.isRestore() ? "topic" : "Raft group"),
-                    Text.bytes(first.replicaBytes()),
+                    DisplayFormat.left(
+                        first.raftGroups(),
+                        first.isRestore() ? "topic" : "Raft group",
+                        first.replicaBytes(),
+                        first.timeLeft()),
                     left.size() > 1 ? " (and " + (left.size() - 1) + " more)" : ""),
             first.obstacle());
         left = left(operations(client.admin()));

@@ -274,7 +274,7 @@ public final class ClusterApi {
     return response.build();
   }
 
-  private static ListOperationsResponse listed(Operations operations) {
+  private ListOperationsResponse listed(Operations operations) {
     ListOperationsResponse.Builder listed = ListOperationsResponse.newBuilder();
     for (Operations.Operation operation : operations.list()) {
       listed
@@ -283,6 +283,7 @@ public final class ClusterApi {
           .setGoal(operation.goal())
           .setRaftGroupCount(operation.groups())
           .setReplicaBytes(operation.bytes())
+          .setTimeLeftMs(replicas.timeLeft(operation.id()).toMillis())
           .setWaiting(operation.waiting())
           .setObstacle(operation.obstacle());
     }
@@ -317,6 +318,9 @@ public final class ClusterApi {
     reported.values().forEach(t -> description.mergeMismatches(t.response().getMismatches()));
     List<String> diverged = mask.texts(description.getMismatches().getDivergedReplicasList());
     description.getMismatchesBuilder().clearDivergedReplicas().addAllDivergedReplicas(diverged);
+    reported
+        .values()
+        .forEach(t -> description.addAllRunningMoves(mask.texts(t.response().getOperationsList())));
     description.addAllRunningMoves(mask.texts(Descriptions.moves(image)));
     reported.forEach(
         (id, t) ->

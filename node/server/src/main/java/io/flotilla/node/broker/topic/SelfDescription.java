@@ -2,6 +2,7 @@ package io.flotilla.node.broker.topic;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.flotilla.node.broker.access.SecurityReport;
+import io.flotilla.node.controller.ReplicaBalancer;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
@@ -26,7 +27,7 @@ public record SelfDescription(
     Supplier<DiskStatus> disk,
     PartitionSet partitions,
     NodeFacts facts,
-    Supplier<List<String>> stuckMoves,
+    ReplicaBalancer moves,
     SecurityReport security,
     Time time) {
 
@@ -55,7 +56,8 @@ public record SelfDescription(
   private DescribeReplicasResponse everything() {
     DescribeReplicasResponse.Builder description =
         DescribeReplicasResponse.newBuilder()
-            .addAllStuckMoves(stuckMoves.get())
+            .addAllStuckMoves(moves.stuck())
+            .addAllOperations(moves.progress())
             .addAllReplicas(
                 Replicas.here(router.image(), router.nodeId(), partitions.replicas(), clockMs()))
             .addAllSecurityWarnings(security.security().warnings())

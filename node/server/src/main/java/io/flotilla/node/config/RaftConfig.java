@@ -45,9 +45,9 @@ import java.util.List;
  * @param rebuildsMax Maximum number of this node's replicas that are rebuilt at the same time; the
  *     others wait. Default 2. Raise it on nodes with many small partitions.
  * @param rebuildBytesPerSecond Bytes per second that all rebuilds of this node together read from
- *     their peers, on top of what is published to those partitions meanwhile. 0 = no limit. Default
- *     64 MiB. Raise it to restore lost replicas sooner; lower it to leave more disk and network
- *     bandwidth for clients.
+ *     their peers, on top of what is published to those partitions meanwhile. The last step of a
+ *     rebuild is not limited. 0 = no limit. Default 64 MiB. Raise it to restore lost replicas
+ *     sooner; lower it to leave more disk and network bandwidth for clients.
  * @param stopWaitMax Longest time that a stopping node waits for replicas on other nodes to be
  *     rebuilt or to catch up. Stopping earlier would leave their partitions without a majority.
  *     Default 30 s. Raise it if rebuilds take long. The shutdown grace period ({@code

@@ -280,6 +280,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
   private void reconcileAll() {
     if (!closed) {
       raft.copies().reopen(RaftGroupIds.METADATA); // Does nothing if it is open.
+      raft.rebuildIfDue(RaftGroupIds.METADATA, raft.members().of(RaftGroupIds.METADATA));
     }
     exports.endIfDiskFills();
     before = MetadataImage.EMPTY;

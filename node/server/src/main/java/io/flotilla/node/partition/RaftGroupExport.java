@@ -129,16 +129,15 @@ public final class RaftGroupExport {
   /** Covers the partitions for which the group's log has commands, whatever the metadata says. */
   private static CopyPlan plan(long group, Snapshot snapshot, CopyPosition has) {
     LeaderTerms history = LeaderTermRows.read(snapshot, group);
-    LeaderTerms.Term command =
-        LeaderTerms.parse(has.getLastCommand().asReadOnlyByteBuffer()).last();
-    if (command != null && history.lacks(command) && !history.excludes(command)) {
+    LeaderTerms theirs = LeaderTerms.parse(has.getHistory().asReadOnlyByteBuffer());
+    boolean sameHistory = history.contains(theirs) || theirs.contains(history);
+    if (sameHistory && !history.contains(theirs) && !has.getMayRewind()) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_OFFSET_NOT_AVAILABLE,
-          "group " + group + " is not applied up to " + command.lastIndex() + " here");
+          "the replica of group " + group + " here is behind the copy");
     }
-    boolean sameHistory = command != null && history.contains(command);
     return CopyPlan.newBuilder()
-        .setLastCommand(LeaderTermRows.lastCommand(snapshot, group))
+        .setHistory(LeaderTermRows.history(snapshot, group))
         .addAllPartitions(
             CopyPlans.of(snapshot, group, sameHistory ? has.getPartitionsList() : List.of()))
         .build();

@@ -168,7 +168,7 @@ public final class RaftGroupExports implements AutoCloseable {
   synchronized void endIfDiskFills() {
     for (Open one : List.copyOf(open.values())) {
       if (one.export.age().compareTo(BRIEF) > 0
-          && spareBytes.getAsLong() <= one.spareBytes / SPARE_FRACTION) {
+          && spareBytes.getAsLong() < one.spareBytes / SPARE_FRACTION) {
         LOG.warn(
             "ending an export, because the disk is filling up raftGroup={}", one.export.group());
         reclaimedNanos = System.nanoTime() + RECLAIM_TIME.toNanos();

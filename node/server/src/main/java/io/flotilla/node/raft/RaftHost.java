@@ -359,12 +359,15 @@ public final class RaftHost implements AutoCloseable {
     return rebuilds;
   }
 
-  /** Continues an interrupted rebuild that no leader may ask for. Does nothing if there is none. */
-  public void resumeRebuild(long group, List<String> members) {
+  /**
+   * Starts a rebuild that no leader asks for, if one is due: an interrupted one, or one that
+   * replaces a replay on a full disk. That replay would never reach the entries that free space.
+   */
+  public void rebuildIfDue(long group, List<String> members) {
     List<String> peers = members.stream().filter(peer -> !peer.equals(peerId)).toList();
-    if (rebuilds.isOffline(group)) {
+    if (rebuilds.isOffline(group) || backlog.lacksRoom(ids.of(group))) {
       long minIndex = Math.max(applied(group).index(), listener.votesFrom(group));
-      var unused = rebuilds.begin(group, peers, minIndex, "it has not ended yet");
+      var unused = rebuilds.begin(group, peers, minIndex, "the disk is short of space");
     } else if (!isQuarantined(group) && rebuilds.isDamaged(group) && !peers.isEmpty()) {
       quarantine(group, peers);
     }

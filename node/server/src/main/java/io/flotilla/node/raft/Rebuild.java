@@ -35,7 +35,7 @@ final class Rebuild implements RebuildSource.Sink {
 
   private static final Logger LOG = LoggerFactory.getLogger(Rebuild.class);
 
-  /** Maximum consecutive attempts without progress. */
+  /** Maximum consecutive attempts without progress, unless that is less than two for each peer. */
   private static final int VAIN_ATTEMPTS_MAX = 3;
 
   private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -46,8 +46,12 @@ final class Rebuild implements RebuildSource.Sink {
     /** Called before each round, with the size of all events that are missing. */
     void reserve(long bytes);
 
-    /** Called before rows of this size are written. */
-    void take(long bytes);
+    /**
+     * Called before rows of this size are written.
+     *
+     * @param reserved whether they are among those events
+     */
+    void take(long bytes, boolean reserved);
   }
 
   private final long group;
@@ -106,11 +110,13 @@ final class Rebuild implements RebuildSource.Sink {
    */
   Applied pull(RebuildSource source, List<String> peers) {
     int turn = 0;
-    for (int vain = 0; vain < VAIN_ATTEMPTS_MAX; ) {
+    int damage = 0;
+    for (int vain = 0; vain < Math.max(VAIN_ATTEMPTS_MAX, 2 * peers.size()); ) {
       long before = copiedBytes;
       String peer = peers.get(turn % peers.size());
       try {
-        source.pull(peer, request(), this);
+        // If the last source is lost, the others may need this replica to get as far as it was.
+        source.pull(peer, request(vain >= peers.size()), this);
         if (!ended) {
           throw new RebuildSourceException("the stream ended without an end marker");
         }
@@ -118,6 +124,7 @@ final class Rebuild implements RebuildSource.Sink {
           staging.verify();
           return at;
         }
+        vain = caughtUp ? vain : damage;
       } catch (RebuildSourceException e) {
         caughtUp = false;
         if (Thread.currentThread().isInterrupted()) {
@@ -125,7 +132,7 @@ final class Rebuild implements RebuildSource.Sink {
         }
         LOG.info("rebuild interrupted raftGroup={} peer={} why={}", group, peer, e.getMessage());
         if (copiedBytes > before) {
-          vain = 0; // Resume the same stream. The sender must ensure that it ends.
+          vain = damage; // Resume the same stream. The sender must ensure that it ends.
         } else {
           vain++;
           turn++;
@@ -141,6 +148,7 @@ final class Rebuild implements RebuildSource.Sink {
         caughtUp = false;
         startOver();
         vain++;
+        damage++;
         turn++;
       }
     }
@@ -148,14 +156,15 @@ final class Rebuild implements RebuildSource.Sink {
         "none of the peers " + peers + " sent a complete copy of group " + group);
   }
 
-  private RebuildSource.Pull request() {
+  private RebuildSource.Pull request(boolean mayRewind) {
     if (!allRows) {
       startOver(); // The position says where a round of events continues.
     }
     CopyPosition position =
         events
-            .position(() -> LeaderTermRows.lastCommand(store, group))
+            .position(() -> LeaderTermRows.history(store, group))
             .setEventsOnly(!caughtUp)
+            .setMayRewind(mayRewind)
             .build();
     return new RebuildSource.Pull(group, minIndex, token, totals.chunks(), position);
   }
@@ -217,18 +226,20 @@ final class Rebuild implements RebuildSource.Sink {
     } catch (IllegalArgumentException e) {
       throw new RebuildSourceException("the peer sent an unknown table", e);
     }
+    boolean planned = appendedBytes >= 0;
     int bytes = chunk.block().size();
     long exempt = Math.min(bytes, exemptBytes);
     exemptBytes -= exempt;
     try {
-      if (bytes > exempt) {
+      // The last snapshot must be brief: the source keeps deleted rows and its log for it.
+      if (bytes > exempt && !(planned && allRows)) {
         pace.take(bytes - exempt);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new RebuildSourceException("the node is shutting down", e);
     }
-    space.take(bytes);
+    space.take(bytes, planned && table == Table.EVENTS);
     staging.add(table, chunk.partition(), chunk.block());
     copiedBytes += bytes;
     totals = totals.plus(chunk);

@@ -15,8 +15,9 @@ import org.slf4j.LoggerFactory;
  * beside those of the running rebuilds, and stops before publishing would be refused.
  *
  * <p>A replica that was away for long may hold events that its peers have deleted since. If the
- * copy fits only without them, they are deleted first. That loses nothing: a majority has gone on
- * without this replica. Confined to the rebuild thread; any thread may read the progress.
+ * copy fits only without them, they are deleted first, because a majority has gone on without this
+ * replica. Its old copies of compacted partitions go last: a forced recovery would miss them.
+ * Confined to the rebuild thread; any thread may read the progress.
  */
 final class RebuildSpace implements Rebuild.Space {
   private static final Logger LOG = LoggerFactory.getLogger(RebuildSpace.class);
@@ -26,6 +27,9 @@ final class RebuildSpace implements Rebuild.Space {
 
   /** For what is written between two readings of the free space. */
   private static final long MARGIN_BYTES = 16 << 20;
+
+  /** After so many attempts, about a minute, waiting for reclaimed space has not helped. */
+  private static final int WAITS_MAX = 10;
 
   /** The rebuild must wait for disk space. */
   static final class Lacking extends RuntimeException {
@@ -43,6 +47,12 @@ final class RebuildSpace implements Rebuild.Space {
   private final Set<RebuildSpace> admitted;
   private final LongAdder copiedBytes;
   private volatile long bytesLeft = -1;
+  private int waits;
+
+  /** Nobody knows the size of the rows beside the events, until an attempt has failed on them. */
+  private long otherBytes;
+
+  private long otherBytesTaken;
   private final LongAdder taken = new LongAdder();
 
   /**
@@ -64,14 +74,24 @@ final class RebuildSpace implements Rebuild.Space {
     this.admitted = admitted;
   }
 
+  /** Learns from the failed attempt before this one. Throws if this one would fail likewise. */
+  void follow(RebuildSpace before) {
+    waits = before.waits;
+    otherBytes = before.otherBytes;
+    if (!events.hasProgress() && otherBytes > Math.max(0, spare())) {
+      throw new Lacking(otherBytes, spare());
+    }
+  }
+
   /** -1 if it is not known. */
   long bytesLeft() {
     return bytesLeft;
   }
 
   @Override
-  public void reserve(long bytes) {
-    bytesLeft = bytes;
+  public void reserve(long eventBytes) {
+    bytesLeft = eventBytes;
+    long bytes = eventBytes + otherBytes;
     makeRoom(bytes);
     long spare = spare() + listener.disk().keptLogBytes();
     synchronized (admitted) {
@@ -87,27 +107,28 @@ final class RebuildSpace implements Rebuild.Space {
 
   private void makeRoom(long bytes) {
     long lacking = bytes - spare() - listener.disk().keptLogBytes();
-    if (bytes > ALWAYS_BYTES
-        && lacking > 0
-        && !events.isOffline()
-        && lacking <= events.obsoleteBytes()) {
+    waits = lacking > 0 && bytes > ALWAYS_BYTES ? waits + 1 : 0;
+    boolean copiedAgain = waits > WAITS_MAX && lacking <= events.obsoleteBytes(true);
+    if (waits > 0 && !events.isOffline() && lacking <= events.obsoleteBytes(copiedAgain)) {
       LOG.warn("deleting outdated events to make room for a rebuild raftGroup={}", group);
       events.goOffline();
       listener.rebuilding(group); // Closes its partitions, which then stay closed.
       listener.rebuilt(group);
     }
-    events.deleteObsolete();
+    events.deleteObsolete(copiedAgain);
   }
 
   @Override
-  public void take(long bytes) {
+  public void take(long bytes, boolean reserved) {
+    otherBytesTaken += reserved ? 0 : bytes;
     long left = bytesLeft;
     taken.add(bytes);
     copiedBytes.add(bytes);
     if (taken.sum() > ALWAYS_BYTES && bytes > spare() && group != RaftGroupIds.METADATA) {
+      otherBytes = Math.max(otherBytes, otherBytesTaken + otherBytesTaken / 4);
       throw new Lacking(Math.max(bytes, left), spare());
     }
-    bytesLeft = left < 0 ? left : Math.max(0, left - bytes);
+    bytesLeft = reserved ? Math.max(0, left - bytes) : left;
   }
 
   private long spare() {

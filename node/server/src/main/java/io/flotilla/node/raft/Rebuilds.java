@@ -7,6 +7,7 @@ import io.flotilla.node.core.Staging;
 import io.flotilla.node.core.log.EventCopy;
 import io.flotilla.node.core.log.LogStaging;
 import io.flotilla.node.core.metadata.MetadataStaging;
+import io.flotilla.node.raft.disk.AppliedRow;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftListener;
 import io.flotilla.node.raft.group.RebuildSource;
@@ -57,8 +58,8 @@ public final class Rebuilds implements AutoCloseable {
       RebuildSpace space,
       CompletableFuture<Applied> result) {}
 
-  /** A group's consecutive failed attempts, and the status after the last one. */
-  private record Failures(int count, RebuildStatus status) {}
+  /** A group's consecutive failed attempts, and the last one. */
+  private record Failures(int count, RebuildStatus status, RebuildSpace space) {}
 
   private final Store store;
   private final RaftListener listener;
@@ -239,8 +240,8 @@ public final class Rebuilds implements AutoCloseable {
     RebuildStatus status = new RebuildStatus(attempt.space.bytesLeft(), obstacle);
     return failures.merge(
             attempt.group,
-            new Failures(1, status),
-            (before, now) -> new Failures(before.count + 1, status))
+            new Failures(1, status, attempt.space),
+            (before, now) -> new Failures(before.count + 1, status, attempt.space))
         .count;
   }
 
@@ -264,6 +265,10 @@ public final class Rebuilds implements AutoCloseable {
       }
       events.start(attempt.damaged);
     }
+    Failures failed = failures.get(group);
+    if (failed != null) {
+      attempt.space.follow(failed.space);
+    }
     rebuildSwitch.follow(group);
     Staging staging =
         LeaderTermRows.staging(
@@ -271,8 +276,9 @@ public final class Rebuilds implements AutoCloseable {
             group == RaftGroupIds.METADATA
                 ? new MetadataStaging()
                 : new LogStaging(group, store, events));
-    Rebuild rebuild =
-        new Rebuild(group, attempt.minIndex, store, staging, events, attempt.space, pace);
+    long minIndex =
+        Math.max(attempt.minIndex, events.isDamaged() ? 0 : AppliedRow.of(store, group).index());
+    Rebuild rebuild = new Rebuild(group, minIndex, store, staging, events, attempt.space, pace);
     boolean switched = false;
     try {
       Applied at = pull(rebuild, from, attempt.peers);

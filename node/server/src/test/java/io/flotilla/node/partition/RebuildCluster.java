@@ -20,6 +20,8 @@ import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.ProducerImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.disk.DiskLevel;
+import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -71,6 +73,9 @@ final class RebuildCluster implements AutoCloseable {
 
   /** Transforms a chunk in transit. May throw. */
   volatile UnaryOperator<RaftGroupChunk> onTheWay = chunk -> chunk;
+
+  /** The node whose disk is full; 0 = none. */
+  volatile int full;
 
   volatile int featureLevel = FeatureLevel.newest();
 
@@ -143,6 +148,13 @@ final class RebuildCluster implements AutoCloseable {
 
     @Override
     public void leaderChanged(long group) {}
+
+    @Override
+    public DiskStatus disk() {
+      return id == full
+          ? new DiskStatus(DiskLevel.FULL, 0, 1 << 30, 1 << 26)
+          : DiskStatus.UNLIMITED;
+    }
 
     @Override
     public void rebuilding(long group) {

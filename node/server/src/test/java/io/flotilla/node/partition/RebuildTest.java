@@ -355,6 +355,24 @@ class RebuildTest {
   }
 
   @Test
+  void aReplayThatWaitsForDiskSpaceGivesWayToARebuild() throws Exception {
+    cluster.append(10);
+    cluster.awaitEqual();
+    cluster.running().forEach(node -> node.raft.holdLog(GROUP, 1, 0, SOON.multipliedBy(10)));
+    int away = cluster.follower(GROUP);
+    cluster.stop(away);
+    for (int entry = 0; entry < 100; entry++) {
+      cluster.append(1);
+    }
+
+    cluster.full = away;
+    cluster.start(away);
+
+    assertEqual();
+    assertThat(cluster.chunksSent.get()).isPositive();
+  }
+
+  @Test
   void theMetadataIsRebuiltAsWell() throws Exception {
     propose(10);
     int away = cluster.follower(RaftGroupIds.METADATA);

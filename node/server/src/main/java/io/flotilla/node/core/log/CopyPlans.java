@@ -42,10 +42,9 @@ public final class CopyPlans {
     long start = EvictedPart.localStart(state);
     long first = start == 0 ? 0 : LogPrefix.firstKept(view, place, start);
     PartitionPlan.Builder plan = PartitionPlan.newBuilder().setFromOffset(first);
-    if (has != null
-        && has.getRemovedEvents() == removed
-        && has.getNextOffset() <= state.getNextOffset()) {
-      plan.setKept(true).setFromOffset(Math.max(first, has.getNextOffset()));
+    if (has != null && has.getRemovedEvents() == removed && has.getFirstOffset() <= first) {
+      plan.setKept(true)
+          .setFromOffset(Math.max(first, Math.min(has.getNextOffset(), state.getNextOffset())));
     }
     return plan.setPartitionId(id.toLong())
         .setFirstOffset(first)

@@ -34,9 +34,9 @@ import org.jspecify.annotations.Nullable;
  * so it keeps its own batches, and stores the missing ones after its end, where no reader looks. A
  * partition whose batches cannot be kept is copied under its next {@link KeyPrefix}.
  *
- * <p>The progress is written together with the batches. It names the source's last command, which
- * the next source checks against its own history. So a copy continues after a restart, and at any
- * peer. {@link CopyPlans} is the source's half.
+ * <p>The progress is written together with the batches. It names the source's history, which the
+ * next source checks against its own history. So a copy continues after a restart, and at any peer.
+ * {@link CopyPlans} is the source's half.
  *
  * <p>The state machine must never meet rows after its end. So the apply thread holds this object's
  * lock for each entry, and calls {@link #beforeApply}. Thread-safe; one for each Raft group.
@@ -125,16 +125,16 @@ public final class EventCopy {
   /**
    * The events that the replica has.
    *
-   * @param ownCommand reads the last command that the replica has applied
+   * @param ownHistory reads the commands that the replica has applied
    */
-  public synchronized CopyPosition.Builder position(Supplier<ByteString> ownCommand) {
+  public synchronized CopyPosition.Builder position(Supplier<ByteString> ownHistory) {
     requireRunning();
     CopyProgress progress = CopyRows.progress(store, group);
     CopyPosition.Builder position = CopyPosition.newBuilder();
     partitions().values().forEach(one -> position.addPartitions(one.getPosition()));
     return position.getPartitionsCount() == 0
         ? position
-        : position.setLastCommand(progress == null ? ownCommand.get() : progress.getLastCommand());
+        : position.setHistory(progress == null ? ownHistory.get() : progress.getHistory());
   }
 
   private Map<PartitionId, PartitionProgress> copied() {
@@ -178,21 +178,23 @@ public final class EventCopy {
           plans.forEach(
               (id, one) -> CopyRows.put(group, follow(id, one, before.remove(id), batch), batch));
           before.values().forEach(dropped -> discard(dropped, batch));
-          put(plan.getLastCommand(), batch);
+          put(plan.getHistory(), batch);
         });
     stored = true;
   }
 
-  private void put(ByteString lastCommand, WriteBatch batch) {
-    CopyProgress.Builder progress = CopyProgress.newBuilder().setLastCommand(lastCommand);
+  private void put(ByteString history, WriteBatch batch) {
+    CopyProgress.Builder progress = CopyProgress.newBuilder().setHistory(history);
     CopyRows.put(group, progress.setDamaged(damaged).setOffline(offline).build(), batch);
   }
 
   private PartitionProgress follow(
       PartitionId id, PartitionPlan plan, @Nullable PartitionProgress has, WriteBatch batch) {
     long first = plan.getFirstOffset();
-    if (has == null || !plan.getKept()) {
-      PartitionPosition.Builder position = position(id, first, plan.getRemovedEvents());
+    // The replica's own batches end later if a late command has created a dropped partition again.
+    if (has == null || !plan.getKept() || has.getFromOffset() > plan.getEndOffset()) {
+      PartitionPosition.Builder position =
+          position(id, first, plan.getRemovedEvents()).setFirstOffset(first);
       if (has != null) {
         discard(has, batch);
         // Compaction may spoil the next attempt, too. Only a snapshot is sure to be complete.
@@ -212,9 +214,11 @@ public final class EventCopy {
       delete(has.getKeyPrefix(), has.getFromOffset(), Math.min(first, next), batch);
       after.setFromOffset(first);
     }
-    if (first > next) {
-      after.clearChain().getPositionBuilder().setNextOffset(first);
+    if (plan.getFromOffset() != next) { // The source has trimmed beyond the copy, or is behind it.
+      delete(has.getKeyPrefix(), plan.getFromOffset(), next, batch);
+      after.clearChain();
     }
+    after.getPositionBuilder().setFirstOffset(first).setNextOffset(plan.getFromOffset());
     return after.build();
   }
 
@@ -266,14 +270,22 @@ public final class EventCopy {
     }
   }
 
-  /** About the size of the replica's own batches that the complete copy will not keep. */
-  public synchronized long obsoleteBytes() {
-    return damaged
-        ? 0
-        : CarriedPartitions.by(group, store).stream().mapToLong(this::obsoleteBytes).sum();
+  /**
+   * About the size of the replica's own batches that the complete copy will not keep.
+   *
+   * @param copiedAgain also count partitions that are copied whole, such as compacted ones
+   */
+  public synchronized long obsoleteBytes(boolean copiedAgain) {
+    return CarriedPartitions.by(group, store).stream()
+        .mapToLong(id -> obsoleteBytes(id, copiedAgain))
+        .sum();
   }
 
-  private long obsoleteBytes(PartitionId id) {
+  private long obsoleteBytes(PartitionId id, boolean copiedAgain) {
+    requireRunning();
+    if ((damaged && !offline) || (covers(id) && !progress(id).getInPlace() && !copiedAgain)) {
+      return 0;
+    }
     PartitionState state = new LogReader(store, id).state();
     long kept = CopyPlans.bytesFrom(store, KeyPrefix.of(store, id), state, firstKept(id));
     return state.getStoredBytes() - state.getEvictedBytes() - kept;
@@ -291,15 +303,15 @@ public final class EventCopy {
   public synchronized void goOffline() {
     requireRunning();
     offline = true;
-    write(batch -> put(requireNonNull(CopyRows.progress(store, group)).getLastCommand(), batch));
+    write(batch -> put(requireNonNull(CopyRows.progress(store, group)).getHistory(), batch));
   }
 
   /**
    * Makes room for the copy, by trimming the logs of an offline replica. It must have no readers.
    */
-  public synchronized void deleteObsolete() {
+  public synchronized void deleteObsolete(boolean copiedAgain) {
     for (PartitionId id : CarriedPartitions.by(group, store)) {
-      if (offline && obsoleteBytes(id) > 0) {
+      if (offline && obsoleteBytes(id, copiedAgain) > 0) {
         EventLog log = EventLog.open(store, id);
         long upTo = Math.min(firstKept(id), log.state().getNextOffset());
         write(batch -> log.trim(Trim.newBuilder().setUpToOffset(upTo).build(), batch));

@@ -43,12 +43,9 @@ public final class LeaderTermRows {
     return new LeaderTerms(List.copyOf(terms));
   }
 
-  /** The last command that a group has applied, as {@link LeaderTerms#parse} reads it. */
-  public static ByteString lastCommand(View view, long group) {
-    LeaderTerms.Term last = read(view, group).last();
-    return last == null
-        ? ByteString.EMPTY
-        : ByteString.copyFrom(LeaderTerms.EMPTY.plus(last).toBytes());
+  /** The terms as bytes, for {@link LeaderTerms#parse}. */
+  public static ByteString history(View view, long group) {
+    return ByteString.copyFrom(read(view, group).toBytes());
   }
 
   static void put(WriteBatch batch, long group, LeaderTerms.Term term) {

@@ -74,16 +74,17 @@ public record LeaderTerms(List<Term> terms) {
   }
 
   /** Whether the last of these commands is certainly not in this history. */
-  public boolean lacks(Term commands) {
+  boolean lacks(Term commands) {
     Term own = term(commands.number);
     return own == null
         ? !hasForgotten(commands.number)
         : own.leader != commands.leader || own.lastIndex < commands.lastIndex;
   }
 
-  /** Whether the last of these commands is certainly in this history. */
-  public boolean contains(Term commands) {
-    return term(commands.number) != null && !lacks(commands);
+  /** Whether the other history has commands, and this one certainly has them all. */
+  public boolean contains(LeaderTerms other) {
+    Term last = other.last();
+    return last != null && term(last.number) != null && !lacks(last);
   }
 
   /** Whether this committed history lacks these commands, and can never get them. */

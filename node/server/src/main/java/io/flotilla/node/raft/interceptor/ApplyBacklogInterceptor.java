@@ -1,8 +1,10 @@
 package io.flotilla.node.raft.interceptor;
 
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -45,6 +47,7 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
   private static final int REPLAY_ENTRIES_MIN = 32;
 
   private final LongAdder received = new LongAdder();
+  private final Set<RaftGroupId> outOfRoom = ConcurrentHashMap.newKeySet();
   private final BooleanSupplier noRoom;
   private final Function<RaftGroupId, @Nullable Progress> progress;
   private final LongSupplier bytesMax;
@@ -69,6 +72,11 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
   /** The bytes of all requests with entries, repeated ones included. */
   public long receivedBytes() {
     return received.sum();
+  }
+
+  /** Whether a group's replay has waited for disk space since the last call, and still lacks it. */
+  public boolean lacksRoom(RaftGroupId group) {
+    return outOfRoom.remove(group) && noRoom.getAsBoolean();
   }
 
   @Override
@@ -132,6 +140,7 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
       }
       forget(sizeByIndex.headMap(now.applied(), true));
       if (replays && noRoom.getAsBoolean()) {
+        outOfRoom.add(group);
         return true;
       }
       // With nothing to apply, the replica needs the next message for its commit index.

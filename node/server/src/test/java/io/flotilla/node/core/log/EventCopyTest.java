@@ -91,7 +91,8 @@ class EventCopyTest {
     void rebuildFrom(Node peer, boolean damaged) {
       copy.start(damaged);
       Staging staging = LeaderTermRows.staging(GROUP, new LogStaging(GROUP, store, copy));
-      Applied at = RebuildSteps.pull(GROUP, 1, store, staging, copy, peer, this::disk);
+      Applied at =
+          RebuildSteps.pull(GROUP, Math.max(1, applied()), store, staging, copy, peer, this::disk);
       RebuildSteps.switchTo(store, GROUP, at, staging, copy, 0, machine::reopen);
     }
 
@@ -220,20 +221,21 @@ class EventCopyTest {
     assertEqual();
   }
 
-  @Test
-  void aSourceThatIsBehindTheCopyIsNotUsed() {
+  /** The only peer that is left can apply no more until this replica is back. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theCopyGoesBackToAPeerThatIsBehindIt(boolean trimmedSince) {
     missing(10, 30);
     Node slow = new Node();
     slow.applyUpTo(log.size());
-    commit(Machine.trimOf(P0, 41));
-    crashAfter(5, false);
+    append(P0, 5);
+    commit(Machine.trimOf(P0, trimmedSince ? 23 : 0));
+    crashAfter(33, false);
 
-    assertThatThrownBy(() -> away.rebuildFrom(slow, false))
-        .isInstanceOf(RebuildSourceException.class);
-    slow.applyUpTo(log.size());
     away.rebuildFrom(slow, false);
 
-    assertThat(sentBatches).isEqualTo(20);
+    assertThat(sentBatches).isEqualTo(trimmedSince ? 33 + 40 : 33);
+    assertThat(away.rows()).isEqualTo(slow.rows());
     assertEqual();
   }
 

@@ -24,6 +24,15 @@ groups:
           description: "{{ $value }} partitions have no leader: publishing to them fails."
           runbook_url: docs/operating/alerts.md#flotillapartitionsleaderless
 
+      - alert: FlotillaNodeDegraded
+        expr: max by (job, node, reason) (flotilla_node_degraded{reason=~"slow_.*|hung_.*"}) > 0
+        for: 1m
+        labels: {severity: warn}
+        annotations:
+          summary: "Node {{ $labels.node }} of {{ $labels.job }} is degraded: {{ $labels.reason }}."
+          description: Its disk or network is much slower than the others'. Clients will feel that if another node fails.
+          runbook_url: docs/operating/alerts.md#flotillanodedegraded
+
       - alert: FlotillaReplicaDamaged
         expr: sum by (job, node) (flotilla_replicas_damaged) > 0
         labels: {severity: page}

@@ -34,6 +34,7 @@ export interface NodeRow {
   address: string;
   up: boolean;
   draining: boolean;
+  degraded: string;
   observer: boolean;
   leaders: number;
   replicas: number;

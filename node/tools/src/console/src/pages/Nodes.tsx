@@ -74,6 +74,13 @@ function Whole({ page }: { page: NodesPage }) {
         </div>
       </div>
       <Table label="Nodes" columns={NODES} rows={page.nodes} rowKey={(node) => node.id} empty="None." />
+      {page.nodes
+        .filter((node) => node.degraded)
+        .map((node) => (
+          <p key={node.id}>
+            <Status tone="warn">degraded</Status> Node {node.id}: {node.degraded}
+          </p>
+        ))}
       {page.supportedFeatureLevel > page.featureLevel && (
         <p>
           All nodes support feature level {page.supportedFeatureLevel}. To enable it, run <code>flotilla cluster upgrade</code>. After

@@ -147,6 +147,12 @@ public interface Admin {
   void removeNode(int nodeId);
 
   /**
+   * Overrides whether a node counts as degraded. A degraded node hands its leaderships to other
+   * nodes, and keeps its replicas. The mark outlasts restarts. Safe to repeat.
+   */
+  void markNode(int nodeId, NodeDescription.Mark mark);
+
+  /**
    * Starts the next few replica moves that balance the load of the nodes. Returns the moves that
    * are running, planned or blocked. Call it again as long as one of them has no obstacle.
    *

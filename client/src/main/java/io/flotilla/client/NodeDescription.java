@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * @param kafkaAddresses where Kafka clients reach it; its {@code kafka.single-port} is not listed
  * @param kafkaAwaitsUpgrade it has a Kafka port that refuses clients until {@link
  *     Admin#upgradeCluster}; reported only if replicas were requested
+ * @param degradedReason why it should lead nothing, such as a slow disk; empty: it is not degraded.
+ *     Reported only if replicas were requested
+ * @param mark what {@link Admin#markNode} has set
  */
 public record NodeDescription(
     int nodeId,
@@ -46,7 +49,9 @@ public record NodeDescription(
     boolean draining,
     boolean observer,
     List<KafkaAddress> kafkaAddresses,
-    boolean kafkaAwaitsUpgrade) {
+    boolean kafkaAwaitsUpgrade,
+    String degradedReason,
+    Mark mark) {
 
   public NodeDescription {
     kafkaAddresses = List.copyOf(kafkaAddresses);
@@ -88,7 +93,9 @@ public record NodeDescription(
         draining,
         observer,
         List.of(),
-        false);
+        false,
+        "",
+        Mark.AUTO);
   }
 
   /**
@@ -137,6 +144,16 @@ public record NodeDescription(
     WARN,
     /** Publishing to its partitions is rejected until space is freed. */
     FULL
+  }
+
+  /** An operator's verdict on a node's disk and links. */
+  public enum Mark {
+    /** The node judges itself. */
+    AUTO,
+    /** It always counts as degraded. */
+    DEGRADED,
+    /** It never counts as degraded. */
+    HEALTHY
   }
 
   /** Whether a node is reachable. */

@@ -100,6 +100,23 @@ class AlertRulesTest {
             + one.formatted("0.5x160", "3x130 0x30", "0x132 3x30", ""));
   }
 
+  @Test
+  void aFaultOfANodeAlertsButAnOperatorsMarkDoesNot() throws IOException {
+    String one =
+        """
+        - interval: 1m
+          input_series:
+            - {series: 'flotilla_node_degraded{job="f", node="3", reason="%s"}', values: '1x5'}
+          promql_expr_test:
+            - expr: count by (node, reason) (ALERTS{alertname="FlotillaNodeDegraded"})
+              eval_time: 3m
+              exp_samples: [%s]
+        """;
+    evaluate(
+        one.formatted("hung_disk", "{labels: '{node=\"3\", reason=\"hung_disk\"}', value: 1}")
+            + one.formatted("marked", ""));
+  }
+
   private void evaluate(String tests) throws IOException {
     Tools.assume("Prometheus", "promtool --version");
     Path test = folder.resolve("test.yaml");

@@ -2,16 +2,19 @@ package io.flotilla.cluster.workload;
 
 import io.flotilla.cluster.check.History;
 import io.flotilla.cluster.check.Seen;
+import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.Wire;
 import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.ReceivedEvent;
 import io.flotilla.proto.types.v1.StartFrom;
+import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.flotilla.proto.v1.DescribeTopicRequest;
 import io.flotilla.proto.v1.Partition;
 import io.flotilla.proto.v1.SubscribeRequest;
 import io.flotilla.proto.v1.SubscribeResponse;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.Iterator;
@@ -51,6 +54,13 @@ public final class ReplicaDump {
 
   private static void record(
       Wire any, IntFunction<Wire> wires, String topic, History history, int shift) {
+    var request = DescribeClusterRequest.newBuilder().setIncludeReplicas(true).build();
+    Await.until(
+        "no node forwards reads because of its disk",
+        Duration.ofSeconds(DUMP_SECONDS_MAX),
+        () ->
+            any.cluster().describeCluster(request).getNodesList().stream()
+                .noneMatch(node -> node.getDegradedReason().startsWith("its disk")));
     for (Partition partition : partitions(any, topic)) {
       for (int node : partition.getReplicasList()) {
         List<ReceivedEvent> events = read(wires.apply(node), topic, partition.getNumber());

@@ -27,6 +27,7 @@ import io.flotilla.node.disk.DiskGuard;
 import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.grpc.ServiceHealth;
 import io.flotilla.node.grpc.peer.PeerService;
+import io.flotilla.node.membership.HealthMonitor;
 import io.flotilla.node.membership.Membership;
 import io.flotilla.node.membership.PeerRaftGroupSource;
 import io.flotilla.node.membership.PeerReports;
@@ -93,6 +94,7 @@ public final class FlotillaNode implements AutoCloseable {
   private final MemberRepair members;
   private final ReplicaBalancer replicas;
   private final PeerReports peers;
+  private final HealthMonitor monitor;
   private final Registration registration;
   private final Scrubber scrubber;
   private final Backups backups;
@@ -181,8 +183,7 @@ public final class FlotillaNode implements AutoCloseable {
     partitions.refuseBy(disks);
     partitions.measureBy(traffic);
     balancer =
-        new LeaderBalancer(
-            raft.peerId(), partitions, images::get, Time.SYSTEM, config.raft().balanceHold());
+        new LeaderBalancer(raft, partitions, images::get, Time.SYSTEM, config.raft().balanceHold());
     MetadataProposer proposer = new MetadataProposer(raft, security.time());
     int entryBytesMax = raftConfig.entryBytesMax();
     NodeWatch watch = new NodeWatch(raft, peers::silence, Time.SYSTEM);
@@ -193,6 +194,7 @@ public final class FlotillaNode implements AutoCloseable {
         new MetadataRaftGroup(raft, images, observer, new MetadataFeed(raft, store, images));
     router = new Router(config.id(), raft, partitions, group, channels, proposer, book);
     membership = Membership.of(router, raft);
+    monitor = new HealthMonitor(router, peers, membership.readiness(), diskGuard.folders());
     partitions.leaveWhen(router::isCaughtUp);
     members =
         new MemberRepair(raft, images::get, command -> router.propose(command, REPORT_MAX, null));
@@ -309,6 +311,7 @@ public final class FlotillaNode implements AutoCloseable {
     raft.start();
     others.forEach(reports.recovery()::compareIfOnlyVoter);
     metadata.start(raft, observer, probe);
+    monitor.start(broker.streams()::redirect);
     partitions.start();
     coordinators.start();
     balancer.postponeWhile(coordinators::awaitsMember);
@@ -320,7 +323,9 @@ public final class FlotillaNode implements AutoCloseable {
     backups.start();
     stage = Stage.REGISTERING;
     registration.await();
-    health.follow(reports.recovery()::obstacle, () -> !raft.divergence().diverged().isEmpty());
+    health.follow(
+        reports.recovery()::obstacle,
+        () -> !raft.divergence().diverged().isEmpty() || monitor.repelsClients());
     listeners.grpc.ready(true);
     stage = Stage.SERVING;
     LOG.info(
@@ -368,6 +373,7 @@ public final class FlotillaNode implements AutoCloseable {
     closing.step(killed ? balancer::close : () -> balancer.handOver(HAND_OVER_MAX));
     listeners.close(killed, closing);
     closing.step(backups::close);
+    closing.step(monitor::close);
     closing.step(reports::close);
     closing.step(observer::close);
     closing.step(scrubber::close);

@@ -18,6 +18,11 @@ public enum Check {
       true,
       "start it on the same folder; its last log line says why it ended. With its disk lost, start"
           + " it with an empty one: the others rebuild it"),
+  NODE_DEGRADED(
+      "NodeDegraded",
+      true,
+      "repair its disk or network, or drain it; leaderships return by themselves."
+          + " To override: flotilla node mark"),
   METADATA_LEADERLESS(
       "MetadataLeaderless",
       false,

@@ -33,6 +33,7 @@ public final class Checks {
     }
     findings.addAll(ReplicaChecks.all(cluster)); // Unwritable partitions come first.
     findings.add(NodeChecks.down(cluster, evidence.nodes()));
+    findings.add(NodeChecks.degraded(cluster));
     findings.add(NodeChecks.metadata(cluster));
     findings.addAll(NodeChecks.mismatches(cluster.mismatches()));
     findings.add(NodeChecks.disks(cluster));

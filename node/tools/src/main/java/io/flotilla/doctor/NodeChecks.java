@@ -60,6 +60,25 @@ public final class NodeChecks {
                 .collect(Collectors.joining()));
   }
 
+  /** Finds nodes with a slow disk or network, and those that an operator has marked. */
+  public static Finding degraded(ClusterDescription cluster) {
+    Finding.Collector found = new Finding.Collector(Check.NODE_DEGRADED).shownBy(DESCRIBE);
+    StringBuilder ok = new StringBuilder("no disk or link is much slower than the others");
+    for (NodeDescription node : cluster.nodes()) {
+      if (!node.degradedReason().isEmpty()) {
+        found.warn(
+            name(node)
+                + " is degraded, and leads "
+                + DisplayFormat.count(node.leaderCount(), "partition")
+                + ": "
+                + DisplayFormat.printable(node.degradedReason()));
+      } else if (node.mark() == NodeDescription.Mark.HEALTHY) {
+        ok.append("; ").append(name(node)).append(" is marked as healthy, and not checked");
+      }
+    }
+    return found.orOk(ok.toString());
+  }
+
   static Finding metadata(ClusterDescription cluster) {
     Finding.Collector found = new Finding.Collector(Check.METADATA_LEADERLESS).shownBy(DESCRIBE);
     if (cluster.metadataLeader() == 0) {

@@ -12,6 +12,7 @@ import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupReset;
 import io.flotilla.client.LeaderMove;
 import io.flotilla.client.NewTopic;
+import io.flotilla.client.NodeDescription;
 import io.flotilla.client.NodeDrain;
 import io.flotilla.client.PartitionOffsetInfo;
 import io.flotilla.client.PartitionTrim;
@@ -263,6 +264,11 @@ public final class AdminCalls implements Admin {
   @Override
   public void removeNode(int nodeId) {
     cluster.remove(nodeId);
+  }
+
+  @Override
+  public void markNode(int nodeId, NodeDescription.Mark mark) {
+    cluster.mark(nodeId, mark);
   }
 
   @Override

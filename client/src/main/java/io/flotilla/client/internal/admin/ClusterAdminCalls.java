@@ -4,6 +4,7 @@ import io.flotilla.client.ClusterDescription;
 import io.flotilla.client.ClusterOperation;
 import io.flotilla.client.ClusterRecovery;
 import io.flotilla.client.FeatureLevels;
+import io.flotilla.client.NodeDescription.Mark;
 import io.flotilla.client.NodeDrain;
 import io.flotilla.client.PartitionVerification;
 import io.flotilla.client.ReplicaMove;
@@ -18,6 +19,7 @@ import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.flotilla.proto.v1.DrainNodesRequest;
 import io.flotilla.proto.v1.DrainNodesResponse;
 import io.flotilla.proto.v1.ListOperationsRequest;
+import io.flotilla.proto.v1.MarkNodeRequest;
 import io.flotilla.proto.v1.RecoverClusterRequest;
 import io.flotilla.proto.v1.RemoveNodeRequest;
 import io.flotilla.proto.v1.UpgradeClusterRequest;
@@ -73,6 +75,14 @@ record ClusterAdminCalls(UnaryCalls unary, Duration timeout) {
   void remove(int nodeId) {
     RemoveNodeRequest request = RemoveNodeRequest.newBuilder().setNodeId(nodeId).build();
     var unused = cluster(stub -> stub.removeNode(request));
+  }
+
+  void mark(int nodeId, Mark mark) {
+    MarkNodeRequest.Builder request = MarkNodeRequest.newBuilder().setNodeId(nodeId);
+    if (!mark.equals(Mark.AUTO)) {
+      request.setDegraded(mark == Mark.DEGRADED);
+    }
+    var unused = cluster(stub -> stub.markNode(request.build()));
   }
 
   List<ReplicaMove> balance(boolean dryRun) {

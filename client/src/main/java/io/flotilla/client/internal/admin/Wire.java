@@ -4,6 +4,7 @@ import io.flotilla.client.ClusterDescription;
 import io.flotilla.client.ClusterRecovery;
 import io.flotilla.client.FeatureLevels;
 import io.flotilla.client.NodeDescription;
+import io.flotilla.client.NodeDescription.Mark;
 import io.flotilla.client.PartitionDescription;
 import io.flotilla.client.PartitionOffsetInfo;
 import io.flotilla.client.PartitionVerification;
@@ -202,7 +203,11 @@ public final class Wire {
                 at ->
                     new NodeDescription.KafkaAddress(at.getListener(), at.getHost(), at.getPort()))
             .toList(),
-        node.getKafkaAwaitsUpgrade());
+        node.getKafkaAwaitsUpgrade(),
+        node.getDegradedReason(),
+        !node.hasMarkedDegraded()
+            ? Mark.AUTO
+            : node.getMarkedDegraded() ? Mark.DEGRADED : Mark.HEALTHY);
   }
 
   private static NodeDescription.@Nullable Load load(Node node) {

@@ -63,6 +63,10 @@ public final class UnaryCalls {
     while (true) {
       List<Address> all = servers.all();
       int index = Math.floorMod(preferred.get(), all.size());
+      if (failures == 0 && servers.avoided(all.get(index))) { // It may answer, but slowly.
+        index = Math.max(0, all.indexOf(servers.any()));
+        preferred.set(index);
+      }
       Address server = all.get(index);
       long nanos = attemptNanos(deadline - System.nanoTime(), repeat);
       try {

@@ -62,6 +62,11 @@ public final class DiskGuard implements AutoCloseable {
     thread.repeat(Duration.ZERO, CHECK_INTERVAL, this::check);
   }
 
+  /** The data folder, and its parts that may be on other disks. */
+  public List<Path> folders() {
+    return folders;
+  }
+
   public DiskStatus status() {
     return status;
   }

@@ -98,6 +98,7 @@ final class ClientServices {
             unary(ClusterServiceGrpc.getRecoverClusterMethod(), broker.cluster()::recoverCluster),
             unary(ClusterServiceGrpc.getDrainNodesMethod(), broker.cluster()::drainNodes),
             unary(ClusterServiceGrpc.getRemoveNodeMethod(), broker.cluster()::removeNode),
+            unary(ClusterServiceGrpc.getMarkNodeMethod(), broker.cluster()::markNode),
             unary(ClusterServiceGrpc.getBalanceReplicasMethod(), broker.cluster()::balanceReplicas),
             unary(ClusterServiceGrpc.getListOperationsMethod(), broker.cluster()::listOperations),
             unary(ClusterServiceGrpc.getCancelOperationMethod(), broker.cluster()::cancelOperation),

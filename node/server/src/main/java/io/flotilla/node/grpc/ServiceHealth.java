@@ -36,6 +36,7 @@ public final class ServiceHealth {
 
   /**
    * The health name that matches {@code /ready}: SERVING only after the replicas have caught up.
+   * Unlike {@code /ready}, it also fails on a slow node.
    */
   public static final String READY = "flotilla.ready";
 
@@ -65,7 +66,7 @@ public final class ServiceHealth {
   private boolean rejects;
 
   @GuardedBy("this")
-  private boolean diverged;
+  private boolean unfit;
 
   public ServiceHealth() {
     add(HealthStatusManager.SERVICE_NAME_ALL_SERVICES);
@@ -101,13 +102,14 @@ public final class ServiceHealth {
    * Checks for the faults of a running node once a second.
    *
    * @param obstacle why it rejects the calls of clients; empty if it does not
-   * @param diverged whether a replica has diverged, so that the node is not ready
+   * @param unfit whether a replica has diverged or the node is slow, so that clients should prefer
+   *     other nodes
    */
-  public void follow(Supplier<String> obstacle, BooleanSupplier diverged) {
+  public void follow(Supplier<String> obstacle, BooleanSupplier unfit) {
     checks.repeat(
         Duration.ZERO,
         CHECK_INTERVAL,
-        () -> faults(!obstacle.get().isEmpty(), diverged.getAsBoolean()));
+        () -> faults(!obstacle.get().isEmpty(), unfit.getAsBoolean()));
   }
 
   /** Stops the checks. */
@@ -115,9 +117,9 @@ public final class ServiceHealth {
     checks.close();
   }
 
-  private synchronized void faults(boolean rejects, boolean diverged) {
+  private synchronized void faults(boolean rejects, boolean unfit) {
     this.rejects = rejects;
-    this.diverged = diverged;
+    this.unfit = unfit;
     publish();
   }
 
@@ -127,7 +129,7 @@ public final class ServiceHealth {
     if (!over) {
       boolean accepts = serves && !rejects;
       names.forEach(name -> health.setStatus(name, status(accepts)));
-      health.setStatus(READY, status(accepts && caughtUp && !diverged));
+      health.setStatus(READY, status(accepts && caughtUp && !unfit));
     }
   }
 

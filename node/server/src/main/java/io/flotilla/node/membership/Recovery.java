@@ -121,7 +121,7 @@ public final class Recovery implements AutoCloseable {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND, "this node has no copy of the metadata");
     }
-    raft.recover(RaftGroupIds.METADATA, recoveries);
+    raft.copies().recover(RaftGroupIds.METADATA, recoveries);
   }
 
   /** Adds what other nodes need to compare their metadata's history with this node's. */

@@ -140,7 +140,8 @@ public final class Registration implements AutoCloseable {
         now.draining(),
         self.getFeatureLevel(),
         now.observer(),
-        endpoints());
+        endpoints(),
+        now.markedDegraded());
   }
 
   private List<KafkaEndpoint> endpoints() {

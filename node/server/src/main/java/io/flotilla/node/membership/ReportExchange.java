@@ -165,6 +165,9 @@ public final class ReportExchange implements AutoCloseable {
     }
     if (router.metadataLeader() instanceof Route.Here) {
       response.setMetadataLeader(true).addAllReports(reports.current());
+      if (member && hello.getHealth().getConditionValue() > 0) {
+        response.addAllLeaders(router.metadataGroup().leaders());
+      }
     }
     if (hello.hasAddress() && (member || hello.getClusterId().isEmpty())) {
       String taken = identity.idTakenAt(caller);
@@ -200,19 +203,11 @@ public final class ReportExchange implements AutoCloseable {
     }
   }
 
-  /** The addresses of all nodes, in the format of the configuration. */
-  public List<String> all() {
-    return addresses.nodes().stream()
-        .map(addresses::of)
-        .filter(Objects::nonNull)
-        .map(ClusterNode::toString)
-        .toList();
-  }
-
   private HelloRequest ownReport() {
     return recovery
         .withHistory(Hellos.request(identity, addresses))
         .setRetention(retention.own())
+        .setHealth(router.conditions().own())
         .setTimeUnixMs(Time.SYSTEM.unixMs())
         .setDisk(PeerReports.disk(disk.status()))
         .build();
@@ -380,6 +375,7 @@ public final class ReportExchange implements AutoCloseable {
   private void onResponse(HelloResponse response, long sentNanos) {
     response.getReportsList().forEach(r -> onReport(r.getHello(), sentNanos - r.getAgeNanos()));
     reports.responded(response.getNodeId());
+    router.conditions().learnLeaders(response.getLeadersList());
     leaderResponded.compareAndSet(false, response.getMetadataLeader());
     if (response.getObserver()) {
       router.metadataGroup().observer().wake();

@@ -15,8 +15,12 @@ import io.flotilla.node.model.Time;
 import io.flotilla.node.partition.ReplicaStatus;
 import io.flotilla.node.raft.ratis.RatisMetrics;
 import io.flotilla.node.store.StoreStats;
+import io.flotilla.proto.internal.v1.Condition;
+import io.flotilla.proto.internal.v1.NodeHealth;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -39,6 +43,7 @@ final class NodeMetrics {
   }
 
   private static final double MICROS_A_SECOND = 1e6;
+  private static final double MILLIS_A_SECOND = 1e3;
 
   static final List<Row> NODE =
       List.of(
@@ -76,6 +81,25 @@ final class NodeMetrics {
               "flotilla_disk_full",
               "1 while publishing is rejected because this node's disk is full, else 0.",
               node -> node.of.disk().get().state() == DiskLevel.FULL ? 1 : 0),
+          new Row(
+              Metric.gauge(
+                  "flotilla_node_degraded",
+                  "1 while this node is degraded for this reason, else 0: slow_disk, hung_disk,"
+                      + " slow_link, marked (by an operator), or recovering (the fault has ended).",
+                  "reason"),
+              NodeMetrics::registerDegraded),
+          gauge(
+              "flotilla_disk_probe_seconds",
+              "The time of a synced write of 4 KiB, in the third worst of the last ten seconds."
+                  + " 0 with fewer than three nodes.",
+              node -> node.health().getDiskMs() / MILLIS_A_SECOND),
+          gauge(
+              "flotilla_link_probe_late_seconds",
+              "How late echoes were on this node's best link to another node, in the third worst"
+                  + " of the last ten seconds. 0 on a healthy link of any length.",
+              node ->
+                  node.health().getLinkMsMap().values().stream().min(Long::compare).orElse(0L)
+                      / MILLIS_A_SECOND),
           counter(
               "flotilla_corrupt_reads_total",
               "Reads on this node that failed with DATA_LOSS.",
@@ -290,6 +314,24 @@ final class NodeMetrics {
     MetadataImage now = of.images().get();
     boolean whole = of.config().joins() || !now.removed().isEmpty();
     return whole ? now.nodes().size() : Math.max(now.nodes().size(), of.config().nodes().size());
+  }
+
+  private NodeHealth health() {
+    return of.raft().conditions().own();
+  }
+
+  private void registerDegraded(NodeMeters meters, Metric metric) {
+    SeriesByLabel degraded = meters.series(metric);
+    meters.beforeRead(() -> degraded.set(reasons(health().getCondition())));
+  }
+
+  private static Map<String, Double> reasons(Condition now) {
+    Map<String, Double> reasons = new HashMap<>();
+    for (var each : EnumSet.range(Condition.CONDITION_RECOVERING, Condition.CONDITION_HUNG_DISK)) {
+      String name = each.name().replace("CONDITION_", "").toLowerCase(Locale.ROOT);
+      reasons.put(name, each == now ? 1.0 : 0.0);
+    }
+    return reasons;
   }
 
   private void registerStored(NodeMeters meters, Metric metric) {

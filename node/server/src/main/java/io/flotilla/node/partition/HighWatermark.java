@@ -50,15 +50,15 @@ final class HighWatermark {
     logStartOffset = Math.max(logStartOffset, newLogStartOffset);
     if (newHighWatermark > highWatermark) {
       highWatermark = newHighWatermark;
-      signal();
+      signal(false);
     }
   }
 
-  private void signal() {
+  private void signal(boolean all) {
     List<Runnable> due = new ArrayList<>();
     synchronized (this) {
       Waiting first = waiting.peek();
-      while (first != null && (closed || first.offset < highWatermark)) {
+      while (first != null && (all || first.offset < highWatermark)) {
         due.add(waiting.remove().signal);
         first = waiting.peek();
       }
@@ -86,11 +86,16 @@ final class HighWatermark {
     waiting.remove(entry);
   }
 
+  /** Signals all readers that wait, although there is nothing new. */
+  void wakeAll() {
+    signal(true);
+  }
+
   void close() {
     synchronized (this) {
       closed = true;
     }
-    signal();
+    signal(true);
   }
 
   synchronized boolean closed() {

@@ -85,7 +85,7 @@ final class HostedRaftGroups {
   /** Follows a recovery from a single copy: the local copy, or one that this node will receive. */
   private void followRecovery(RaftGroupInfo group, boolean chosen) {
     if (chosen) {
-      raft.recover(group.group(), group.recoveries());
+      raft.copies().recover(group.group(), group.recoveries());
     } else if (group.leaderNode() != 0) { // Until then, the local copy may still be needed.
       raft.copies().joinRecovered(group.group(), group.recoveries());
     }

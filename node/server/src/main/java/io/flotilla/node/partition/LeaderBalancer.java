@@ -2,8 +2,11 @@ package io.flotilla.node.partition;
 
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.model.IdentityCheck;
 import io.flotilla.node.model.Time;
+import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
+import io.flotilla.node.raft.group.NodeConditions;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.task.TaskThread;
 import java.time.Duration;
@@ -16,19 +19,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Preferred-leader election: transfers this node's leaderships to their preferred nodes, so that
  * leaders stay evenly spread. It uses hysteresis: the preferred node must have been healthy and
  * caught up for a while ({@link TransferDelay}), and a rejected transfer is not retried soon.
  * (Ratis's own mechanism, peer priorities, has no hysteresis.) A node that was explicitly requested
- * as leader, and has not led since, only has to be caught up. Runs on one thread.
+ * as leader, and has not led since, only has to be caught up. A degraded node gets no leadership,
+ * and gives up its own ({@link LeaderEviction}). Runs on one thread.
  */
 public final class LeaderBalancer implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(LeaderBalancer.class);
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
 
   /**
@@ -39,6 +40,9 @@ public final class LeaderBalancer implements AutoCloseable {
 
   private static final int TRANSFERS_PER_CHECK_MAX = 8;
 
+  /** A follower that is silent for longer is down. The longest heartbeat interval is 4 s. */
+  private static final long REPLAY_SILENCE_MS_MAX = 5_000;
+
   /** The time for producers to learn the new leader from the old one, and to send their backlog. */
   private static final long SETTLE_MS = 400;
 
@@ -47,12 +51,17 @@ public final class LeaderBalancer implements AutoCloseable {
   private final Supplier<MetadataImage> image;
   private final Time time;
   private final Duration hold;
+  private final NodeConditions conditions;
+  private final LeaderEviction eviction;
 
   /** By group, while its preferred node is caught up. Confined to the thread. */
   private final Map<Long, TransferDelay> delays = new HashMap<>();
 
   /** Confined to the thread. */
   private final LeaderTransfers requested = new LeaderTransfers();
+
+  /** Group → when its preferred node was last seen to lead. Confined to the thread. */
+  private final Map<Long, Long> preferredLedNanos = new HashMap<>();
 
   /** Group → its applied index at the last check. Confined to the thread. */
   private Map<Long, Long> applied = Map.of();
@@ -66,12 +75,14 @@ public final class LeaderBalancer implements AutoCloseable {
       new TaskThread("flotilla-balance", "balancing leaders failed; retrying");
 
   public LeaderBalancer(
-      String peerId,
+      RaftHost raft,
       PartitionSet partitions,
       Supplier<MetadataImage> image,
       Time time,
       Duration hold) {
-    this.peerId = peerId;
+    this.peerId = raft.peerId();
+    this.conditions = raft.conditions();
+    this.eviction = new LeaderEviction(conditions, time);
     this.partitions = partitions;
     this.image = image;
     this.time = time;
@@ -85,6 +96,19 @@ public final class LeaderBalancer implements AutoCloseable {
 
   public void start() {
     thread.repeat(CHECK_INTERVAL, CHECK_INTERVAL, this::checkLeaders);
+    thread.repeat(CHECK_INTERVAL, CHECK_INTERVAL.dividedBy(2), this::checkHealth);
+  }
+
+  /** Readers that wait on a stale replica are woken, so that they move to the leader. */
+  private void checkHealth() {
+    List<Replica> replicas = partitions.groups();
+    eviction.check(replicas, image.get().nodes().size());
+    Set<Replica> stale = replicas.stream().filter(Replica::isStale).collect(Collectors.toSet());
+    if (!stale.isEmpty()) {
+      partitions.partitions().stream()
+          .filter(partition -> stale.contains(partition.replica()))
+          .forEach(partition -> partition.highWatermark.wakeAll());
+    }
   }
 
   private void checkLeaders() {
@@ -97,18 +121,23 @@ public final class LeaderBalancer implements AutoCloseable {
     Set<Long> here = applied.keySet();
     delays.keySet().retainAll(here);
     requested.retain(here);
+    preferredLedNanos.keySet().retainAll(here);
     MetadataImage now = image.get();
     for (Replica replica : replicas) {
       RaftGroupInfo group = now.groups().get(replica.group());
+      if (group != null && replica.status().leaderPeer().equals(group.peers().get(0))) {
+        preferredLedNanos.put(replica.group(), time.nanos());
+      }
       if (group == null
           || !replica.isLeaderReady()
+          || NodeConditions.isSlow(conditions.own())
           || group.moves()
           || group.peers().get(0).equals(peerId)) {
         delays.remove(replica.group());
         continue;
       }
       String preferred = group.peers().get(0);
-      if (!replica.isCaughtUp(preferred)) {
+      if (!replica.isCaughtUp(preferred) || replica.health().unfitness(preferred) > 0) {
         delays.remove(replica.group());
         continue;
       }
@@ -118,28 +147,36 @@ public final class LeaderBalancer implements AutoCloseable {
       boolean complete =
           replica.followers().stream().allMatch(one -> replica.isCaughtUp(one.peer()));
       boolean held = delay.check(complete && !postponed.test(replica.group()), time.nanos());
+      boolean due = (young || (held && !servesReplay(replica))) && !hasJustLed(replica.group());
       long term = replica.status().term();
       boolean wanted = group.leaderWanted() && requested.isNew(replica.group(), preferred, term);
-      if ((young || held || wanted) && transfers++ < TRANSFERS_PER_CHECK_MAX) {
+      if ((due || wanted) && transfers++ < TRANSFERS_PER_CHECK_MAX) {
         // Restart the delay, so that a rejected transfer is not retried immediately.
         delays.remove(replica.group());
         requested.add(replica.group(), preferred, term);
-        transfer(replica, preferred);
+        var unused = eviction.transfer(replica, preferred);
       }
     }
   }
 
-  private static void transfer(Replica replica, String preferred) {
-    var unused =
-        replica
-            .transferLeadership(preferred)
-            .thenAccept(
-                done ->
-                    LOG.info(
-                        "leadership transfer raftGroup={} to={} done={}",
-                        replica.group(),
-                        preferred,
-                        done));
+  /**
+   * The preferred node may have handed over as degraded, and its report may still be on its way.
+   */
+  private boolean hasJustLed(long group) {
+    Long led = preferredLedNanos.get(group);
+    return led != null && time.nanos() - led < IdentityCheck.EXPIRY.toNanos();
+  }
+
+  /**
+   * Whether a follower is catching up. The preferred node may have just started with a short log.
+   * Under it, that follower would have to be rebuilt.
+   */
+  private static boolean servesReplay(Replica replica) {
+    return replica.followers().stream()
+        .anyMatch(
+            one ->
+                one.heardMs() < REPLAY_SILENCE_MS_MAX
+                    && one.behindEntries() > Replica.BEHIND_ENTRIES_MAX);
   }
 
   /**
@@ -187,5 +224,6 @@ public final class LeaderBalancer implements AutoCloseable {
   @Override
   public void close() {
     thread.close();
+    eviction.close();
   }
 }

@@ -14,7 +14,6 @@ import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.ProposalException;
-import io.flotilla.node.raft.group.RaftGroupStatus;
 import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
@@ -48,7 +47,7 @@ public final class Partition {
   private final OffsetProposer committedOffsets;
   private final BatchLimits limits;
   private final InFlightBytes inFlight;
-  private final HighWatermark highWatermark;
+  final HighWatermark highWatermark;
   private final AtomicBoolean suspect = new AtomicBoolean();
   private final LongAdder corruptReads;
   private final TailCache.Tail tail;
@@ -356,21 +355,13 @@ public final class Partition {
     return replica.isQuarantined();
   }
 
-  public ReplicaStatus status() {
-    RaftGroupStatus group = replica.status();
-    PartitionState sizes = requireNonNull(sized.get());
+  /** Whether a reader must continue on another node, because this replica is closed or stale. */
+  public boolean refusesReaders() {
+    return closed() || replica.isStale();
+  }
 
-    boolean damaged = quarantined() && group.role() != RaftGroupStatus.Role.LEADER;
-    return new ReplicaStatus(
-        id,
-        damaged ? ReplicaState.DAMAGED : ReplicaState.valueOf(group.role().name()),
-        group.term(),
-        logStartOffset(),
-        highWatermark(),
-        group.appliedIndex(),
-        sizes.getStoredBytes() - sizes.getEvictedBytes(),
-        sizes.getEvictedBytes(),
-        sizes.getSchedule());
+  public ReplicaStatus status() {
+    return ReplicaStatus.of(this, replica.status(), requireNonNull(sized.get()));
   }
 
   public GroupCommitter committer() {

@@ -3,6 +3,8 @@ package io.flotilla.node.partition;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.raft.group.RaftGroupStatus;
+import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.ScheduleState;
 
 /**
@@ -37,5 +39,19 @@ public record ReplicaStatus(
     return schedule.hasFirstDue() && topic != null && !topic.isRestoring()
         ? Math.max(0, nowMs - schedule.getFirstDue().getTimeUnixMs())
         : 0;
+  }
+
+  static ReplicaStatus of(Partition partition, RaftGroupStatus group, PartitionState sizes) {
+    boolean damaged = partition.quarantined() && group.role() != RaftGroupStatus.Role.LEADER;
+    return new ReplicaStatus(
+        partition.id(),
+        damaged ? ReplicaState.DAMAGED : ReplicaState.valueOf(group.role().name()),
+        group.term(),
+        partition.logStartOffset(),
+        partition.highWatermark(),
+        group.appliedIndex(),
+        sizes.getStoredBytes() - sizes.getEvictedBytes(),
+        sizes.getEvictedBytes(),
+        sizes.getSchedule());
   }
 }

@@ -6,7 +6,9 @@ import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftMemberState;
 import io.flotilla.node.raft.interceptor.ApplyBacklogInterceptor.Progress;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
@@ -47,10 +49,13 @@ final class DivisionState {
 
   /** The replica's log position and known members. */
   static CopyState copy(RaftServer.Division division) {
-    DivisionInfo info = division.getInfo();
     TermIndex applied = division.getStateMachine().getLastAppliedTermIndex();
     TermIndex logged = division.getRaftLog().getLastEntryTermIndex();
-    TermIndex last = logged == null || logged.compareTo(applied) < 0 ? applied : logged;
+    return copy(division, logged == null || logged.compareTo(applied) < 0 ? applied : logged);
+  }
+
+  private static CopyState copy(RaftServer.Division division, TermIndex last) {
+    DivisionInfo info = division.getInfo();
     RaftConfiguration members = division.getRaftConf();
     return new CopyState(
         Objects.toString(info.getLeaderId(), ""),
@@ -58,6 +63,25 @@ final class DivisionState {
         members.getPreviousPeers().stream().map(peer -> peer.getId().toString()).toList(),
         last.getTerm(),
         last.getIndex());
+  }
+
+  static boolean isMajority(RaftServer.Division division, Predicate<String> peers) {
+    return copy(division, TermIndex.INITIAL_VALUE).isMajority(peers);
+  }
+
+  /** The first entry that is committed and not applied, or that only a follower has synced. */
+  static long awaitsDisk(RaftServer.Division division) {
+    if (!division.getInfo().getLifeCycleState().isRunning()) {
+      return RaftLog.INVALID_LOG_INDEX;
+    }
+    long applied = division.getStateMachine().getLastAppliedTermIndex().getIndex();
+    if (applied < division.getRaftLog().getLastCommittedIndex()) {
+      return applied + 1;
+    }
+    long flushed = Math.max(applied, division.getRaftLog().getFlushIndex());
+    long[] matches = division.getInfo().getFollowerMatchIndices();
+    boolean overtaken = matches != null && Arrays.stream(matches).anyMatch(at -> at > flushed);
+    return overtaken ? flushed + 1 : RaftLog.INVALID_LOG_INDEX;
   }
 
   /** Counts the server's groups, and how many of them are running. */

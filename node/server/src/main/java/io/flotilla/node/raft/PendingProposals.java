@@ -70,13 +70,16 @@ final class PendingProposals {
   /** Fails all pending proposals, because this replica applies no more entries. */
   void close() {
     closed = true;
+    abandon("the replica was closed");
+  }
+
+  /** Fails the proposals that are pending now. The next leader may still commit them. */
+  void abandon(String why) {
     open.values()
         .removeIf(
             each -> {
               each.proposal.failed(
-                  ProposalException.Kind.UNKNOWN,
-                  "the replica was closed while the entry was in flight",
-                  null);
+                  ProposalException.Kind.UNKNOWN, why + " while the entry was in flight", null);
               return true;
             });
   }

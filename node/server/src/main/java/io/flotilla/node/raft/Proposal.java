@@ -6,6 +6,10 @@ import io.flotilla.node.raft.group.ProposalException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.exceptions.LeaderNotReadyException;
+import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
+import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +51,27 @@ final class Proposal implements Message {
   /** Called when the entry will never be applied, or this replica cannot learn its outcome. */
   void failed(ProposalException.Kind kind, String message, @Nullable Throwable cause) {
     outcome.completeExceptionally(new ProposalException(kind, message, cause));
+  }
+
+  /** Returns Ratis' reply if it is a success, and otherwise throws a {@link ProposalException}. */
+  static RaftClientReply check(@Nullable RaftClientReply reply, @Nullable Throwable thrown) {
+    if (thrown == null && reply != null && reply.isSuccess()) {
+      return reply;
+    }
+    Throwable fault = thrown != null || reply == null ? thrown : reply.getException();
+    Throwable cause = fault != null && fault.getCause() != null ? fault.getCause() : fault;
+    if (cause instanceof LeaderNotReadyException || cause instanceof LeaderSteppingDownException) {
+      // Rejected before it was appended.
+      throw new ProposalException(
+          ProposalException.Kind.NOT_READY, "the leader is not ready", cause);
+    }
+    if (cause instanceof ResourceUnavailableException) {
+      throw new ProposalException(
+          ProposalException.Kind.THROTTLED, "too many entries are pending in the group", cause);
+    }
+    // Includes "not leader": the entry may have been appended earlier and may still commit.
+    throw new ProposalException(
+        ProposalException.Kind.UNKNOWN, "leadership was lost while the entry was in flight", cause);
   }
 
   /** Handles Ratis' response: a reply after the command was applied, or an error. */

@@ -11,15 +11,18 @@ import io.flotilla.node.raft.disk.SingleCopyRecovery;
 import io.flotilla.node.raft.election.LeaderWatch;
 import io.flotilla.node.raft.election.PeerConnections;
 import io.flotilla.node.raft.group.AddressBook;
+import io.flotilla.node.raft.group.NodeConditions;
 import io.flotilla.node.raft.group.OpenRaftGroups;
 import io.flotilla.node.raft.group.PeerNameResolver;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftGroupUuids;
 import io.flotilla.node.raft.group.RaftListener;
 import io.flotilla.node.raft.group.RebuildSource;
+import io.flotilla.node.raft.group.ReplicaHealth;
 import io.flotilla.node.raft.history.DivergenceCheck;
 import io.flotilla.node.raft.interceptor.ApplyBacklogInterceptor;
 import io.flotilla.node.raft.interceptor.ClosedRaftGroupInterceptor;
+import io.flotilla.node.raft.interceptor.HealthInterceptor;
 import io.flotilla.node.raft.interceptor.IdentityInterceptor;
 import io.flotilla.node.raft.interceptor.SenderInterceptor;
 import io.flotilla.node.raft.interceptor.VoteInterceptor;
@@ -67,7 +70,6 @@ public final class RaftHost implements AutoCloseable {
   private final Map<Long, Replica> replicas = new ConcurrentHashMap<>();
   private final Map<Long, StateMachineAdapter> adapters = new ConcurrentHashMap<>();
   private final Store store;
-  private final Path groups;
   private final RaftListener listener;
   private final RaftMembership members;
   private final DurableIndexWriter durableIndexes;
@@ -87,6 +89,8 @@ public final class RaftHost implements AutoCloseable {
   private final RaftTls tls;
   private final IdentityCheck identity;
   private final DivergenceCheck divergence;
+  private final NodeConditions conditions;
+  private final HealthInterceptor health = new HealthInterceptor(this::health);
 
   /**
    * @param addresses the peers' addresses; may change at any time
@@ -106,6 +110,7 @@ public final class RaftHost implements AutoCloseable {
     this.identity = identity;
     this.peerId = identity.self().peerId();
     this.divergence = new DivergenceCheck(this::server, ids, clientId, dir, listener);
+    this.conditions = new NodeConditions(peerId);
     this.tls = new RaftTls(security);
     this.config = config;
     this.store = store;
@@ -114,7 +119,7 @@ public final class RaftHost implements AutoCloseable {
     this.properties = RatisSettings.of(config, dir.toFile());
     this.lifecycle =
         new RaftGroupLifecycle(this::server, clientId, ids, closedGroups, replicas::get);
-    this.groups = RatisSettings.groups(dir.toFile()).toPath();
+    Path groups = RatisSettings.groups(dir.toFile()).toPath();
     this.rebuildSwitch = new RebuildSwitch(store, groups, lifecycle, listener);
     this.rebuilds = new Rebuilds(config, store, rebuildSwitch, listener, this::isQuarantined);
     this.logPurge = new LogPurge(config, listener, replicas.values(), rebuildSwitch);
@@ -143,6 +148,7 @@ public final class RaftHost implements AutoCloseable {
                       closedGroups,
                       new VoteInterceptor(this::server, listener::votesFrom),
                       backlog,
+                      health,
                       id -> DivisionState.flushedIndex(server(), id),
                       leaderWatch.filter(),
                       tls))
@@ -152,7 +158,7 @@ public final class RaftHost implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException("the Raft server could not be built in " + dir, e);
     }
-    this.copies = new ReplicaCopies(this, rebuildSwitch, lifecycle, listener);
+    this.copies = new ReplicaCopies(this, store, groups, rebuildSwitch, lifecycle, listener);
 
     this.members = new RaftMembership(server, ids, clientId);
     this.removals = new RaftGroupRemovals(store, durableIndexes);
@@ -176,7 +182,7 @@ public final class RaftHost implements AutoCloseable {
   /** Starts the server with the groups found on disk, and starts the checkpoints. */
   public void start() {
     try {
-      PeerClients.intercept(server, new SenderInterceptor(identity, divergence));
+      PeerClients.intercept(server, new SenderInterceptor(identity, divergence, health));
       tls.start(() -> PeerConnections.replace(server));
       ServerLifecycle.start(server, config);
       server.getGroupIds().forEach(id -> open(RaftGroupIds.fromRatis(id)));
@@ -197,12 +203,22 @@ public final class RaftHost implements AutoCloseable {
   }
 
   private void open(long group) {
-    replicas.computeIfAbsent(group, g -> new Replica(server, ids.of(g), clientId, config));
+    replicas.computeIfAbsent(
+        group, g -> new Replica(server, ids.of(g), clientId, config, conditions));
   }
 
   /** The group's replica on this node; null when there is none (yet). */
   public @Nullable Replica replica(long group) {
     return replicas.get(group);
+  }
+
+  private @Nullable ReplicaHealth health(RaftGroupId id) {
+    Replica replica = replicas.get(RaftGroupIds.fromRatis(id));
+    return replica != null && id.equals(ids.of(replica.group())) ? replica.health() : null;
+  }
+
+  public NodeConditions conditions() {
+    return conditions;
   }
 
   private boolean isOpen(RaftGroupId id) {
@@ -266,38 +282,9 @@ public final class RaftHost implements AutoCloseable {
     return RaftGroupIds.recoveries(ids.of(group));
   }
 
-  /**
-   * Makes the local replica the only member of its group; see {@link SingleCopyRecovery}. A failure
-   * stops the process, and the next start completes the recovery.
-   *
-   * @param recoveries how often the group was recovered, including this time
-   */
-  public void recover(long group, int recoveries) {
-    synchronized (rebuildSwitch) { // excludes removals and rebuilds
-      if (recoveries <= recoveries(group)) {
-        return; // Already done.
-      }
-      RaftGroupId id = RaftGroupIds.toRatis(group, recoveries);
-      LOG.warn(
-          "recovering a Raft group with this node as its only member raftGroup={} recoveries={}",
-          group,
-          recoveries);
-      listener.rebuilding(group);
-      try {
-        lifecycle.close(group);
-        rebuilds.discard(group);
-        store.flush();
-        SingleCopyRecovery.begin(groups, id, store, peerId);
-        lifecycle.add(RaftGroup.valueOf(id, PeerNameResolver.peer(peerId)), false);
-        replicas.put(group, new Replica(server, id, clientId, config));
-        leaderWatch.added(id, List.of(peerId));
-      } catch (RuntimeException e) {
-        listener.fatal("group " + group + " could not be recovered", e);
-        throw e;
-      } finally {
-        listener.rebuilt(group);
-      }
-    }
+  void recovered(long group, RaftGroupId id) {
+    replicas.put(group, new Replica(server, id, clientId, config, conditions));
+    leaderWatch.added(id, List.of(peerId));
   }
 
   /** Whether the local replica was stopped with an empty log, and so has no configuration. */

@@ -3,24 +3,26 @@ package io.flotilla.node.raft;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.model.CopyState;
+import io.flotilla.node.model.Time;
 import io.flotilla.node.raft.group.Follower;
+import io.flotilla.node.raft.group.NodeConditions;
 import io.flotilla.node.raft.group.ProposalException;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftGroupStatus;
 import io.flotilla.node.raft.group.RaftGroupStatus.Role;
 import io.flotilla.node.raft.group.RaftMemberState;
+import io.flotilla.node.raft.group.ReplicaHealth;
 import io.flotilla.node.raft.ratis.LeaderInfo;
 import io.flotilla.task.CommonPool;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import org.apache.ratis.proto.RaftProtos.LeaderInfoProto;
+import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
-import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
@@ -28,9 +30,6 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.protocol.exceptions.LeaderNotReadyException;
-import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
-import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
@@ -46,7 +45,7 @@ import org.slf4j.LoggerFactory;
 public final class Replica {
 
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
-  private static final long BEHIND_ENTRIES_MAX = 16;
+  public static final long BEHIND_ENTRIES_MAX = 16;
   private static final int SILENT_TIMEOUTS_MAX = 4;
 
   private final RaftServer server;
@@ -55,14 +54,21 @@ public final class Replica {
   private final ClientId clientId;
   private final RaftConfig config;
   private final LeadershipTransfer transfer;
+  private final ReplicaHealth health;
   private volatile boolean quarantined;
 
-  Replica(RaftServer server, RaftGroupId id, ClientId clientId, RaftConfig config) {
+  Replica(
+      RaftServer server,
+      RaftGroupId id,
+      ClientId clientId,
+      RaftConfig config,
+      NodeConditions nodes) {
     this.server = server;
     this.id = id;
     this.group = RaftGroupIds.fromRatis(id);
     this.clientId = clientId;
     this.config = config;
+    this.health = new ReplicaHealth(group, nodes, Time.SYSTEM);
     this.transfer = new LeadershipTransfer(server, id, clientId, this::isLeader);
   }
 
@@ -133,7 +139,7 @@ public final class Replica {
           new ProposalException(
               ProposalException.Kind.NOT_LEADER, "the group is not open here", e));
     }
-    return future.handle(Replica::check);
+    return future.handle(Proposal::check);
   }
 
   /**
@@ -145,42 +151,24 @@ public final class Replica {
     return division instanceof RaftClientAsynchronousProtocol direct ? direct : server;
   }
 
-  private static RaftClientReply check(
-      @Nullable RaftClientReply reply, @Nullable Throwable thrown) {
-    if (thrown == null && reply != null && reply.isSuccess()) {
-      return reply;
-    }
-    Throwable fault = thrown != null || reply == null ? thrown : reply.getException();
-    Throwable cause = fault != null && fault.getCause() != null ? fault.getCause() : fault;
-    if (cause instanceof LeaderNotReadyException || cause instanceof LeaderSteppingDownException) {
-      // Rejected before it was appended.
-      throw new ProposalException(
-          ProposalException.Kind.NOT_READY, "the leader is not ready", cause);
-    }
-    if (cause instanceof ResourceUnavailableException) {
-      throw new ProposalException(
-          ProposalException.Kind.THROTTLED, "too many entries are pending in the group", cause);
-    }
-    // Includes "not leader": the entry may have been appended earlier and may still commit.
-    throw new ProposalException(
-        ProposalException.Kind.UNKNOWN, "leadership was lost while the entry was in flight", cause);
-  }
-
   public boolean isLeader() {
     DivisionInfo info = info();
-    return info != null && info.isLeader();
+    return info != null && info.isLeader() && !health.hasResigned(info.getCurrentTerm());
   }
 
   /** Whether this replica is the leader and has applied an entry of its own term. */
   public boolean isLeaderReady() {
     DivisionInfo info = info();
-    return info != null && info.isLeaderReady();
+    return info != null && info.isLeaderReady() && !health.hasResigned(info.getCurrentTerm());
   }
 
   public RaftGroupStatus status() {
     DivisionInfo info = info();
     if (info == null || !info.isAlive()) {
       return RaftGroupStatus.CLOSED;
+    }
+    if (health.hasResigned(info.getCurrentTerm())) {
+      return new RaftGroupStatus(Role.FOLLOWER, false, info.getCurrentTerm(), lastApplied(), "");
     }
     Role role =
         info.isLeader()
@@ -264,25 +252,7 @@ public final class Replica {
   /** The followers if this replica is the leader; otherwise empty. */
   public List<Follower> followers() {
     DivisionInfo info = info();
-    if (info == null || !info.isLeader()) {
-      return List.of();
-    }
-    LeaderInfoProto leader = LeaderInfo.of(info);
-    long[] matches = info.getFollowerMatchIndices();
-    if (matches == null) { // This replica has just lost leadership.
-      return List.of();
-    }
-    int known = Math.min(matches.length, leader.getFollowerInfoCount());
-    List<Follower> followers = new ArrayList<>(known);
-    for (int i = 0; i < known; i++) {
-      ServerRpcProto rpc = leader.getFollowerInfo(i);
-      followers.add(
-          new Follower(
-              rpc.getId().getId().toStringUtf8(),
-              rpc.getLastRpcElapsedTimeMs(),
-              Math.max(0, info.getLastAppliedIndex() - matches[i])));
-    }
-    return followers;
+    return info == null || !info.isLeader() ? List.of() : LeaderInfo.followers(info);
   }
 
   /** Entries that are committed, as far as this replica knows, and not yet applied here. */
@@ -336,11 +306,49 @@ public final class Replica {
     }
     return followers().stream()
         .filter(one -> isCaughtUp(one.peer()))
-        .min(Comparator.comparingLong(Follower::heardMs)) // A hung peer last responded long ago.
+        .min(
+            Comparator.<Follower>comparingInt(one -> health.unfitness(one.peer()))
+                .thenComparingLong(Follower::heardMs)) // A hung peer last responded long ago.
         .map(one -> transferLeadership(one.peer()))
         .orElse(CompletableFuture.completedFuture(false))
         .completeOnTimeout(false, 2 * LeadershipTransfer.TIMEOUT_MS, TimeUnit.MILLISECONDS)
         .thenApply(done -> !isLeader());
+  }
+
+  /**
+   * Stops leading at once, even if a hung disk holds Ratis' lock. The followers get no more
+   * heartbeats, and elect one of them. Proposals in flight fail with an unknown outcome.
+   *
+   * @param blocking runs the part that needs the lock
+   */
+  public void resign(long term, Executor blocking) {
+    RaftServer.Division division = division();
+    if (division != null && division.getInfo().getCurrentTerm() == term) {
+      health.resign(term, config.electionTimeoutMax().multipliedBy(SILENT_TIMEOUTS_MAX));
+      ((StateMachineAdapter) division.getStateMachine()).proposals.abandon("the leader resigned");
+      blocking.execute(() -> transfer.stepDown("this node is degraded"));
+    }
+  }
+
+  public ReplicaHealth health() {
+    return health;
+  }
+
+  /** Whether readers should go to the leader instead. */
+  public boolean isStale() {
+    return health.isStale(lastApplied(), this::status);
+  }
+
+  /** Whether these peers are a majority of the members. Takes no lock of the log. */
+  public boolean isMajority(Predicate<String> peers) {
+    RaftServer.Division division = division();
+    return division != null && DivisionState.isMajority(division, peers);
+  }
+
+  /** The index of an entry that only waits for the local disk; negative if there is none. */
+  public long awaitsDisk() {
+    RaftServer.Division division = division();
+    return division == null ? RaftLog.INVALID_LOG_INDEX : DivisionState.awaitsDisk(division);
   }
 
   /** Ratis checks a leader's majority only when it is idle, so a busy one would never step down. */
@@ -351,8 +359,7 @@ public final class Replica {
             .filter(one -> one.heardMs() > silentMsMax)
             .map(Follower::peer)
             .toList();
-    CopyState copy = silent.isEmpty() ? null : copy();
-    if (copy != null && !copy.isMajority(peer -> !silent.contains(peer))) {
+    if (!silent.isEmpty() && !isMajority(peer -> !silent.contains(peer))) {
       transfer.stepDown("no response from " + silent);
     }
   }

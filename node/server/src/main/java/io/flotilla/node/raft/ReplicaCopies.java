@@ -1,22 +1,31 @@
 package io.flotilla.node.raft;
 
+import io.flotilla.node.raft.disk.SingleCopyRecovery;
+import io.flotilla.node.raft.group.PeerNameResolver;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftGroupStatus;
 import io.flotilla.node.raft.group.RaftListener;
+import io.flotilla.node.store.Store;
+import java.nio.file.Path;
 import java.util.List;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Deletes a local replica when its Raft group has moved to other nodes, or was recovered from
- * another node's replica. Also reopens replicas that Ratis closed by itself. Both operations run
- * under the rebuild lock, because rebuilds also replace replicas. Thread-safe; blocks.
+ * another node's replica. Also recovers a group from the local replica, and reopens replicas that
+ * Ratis closed by itself. All operations run under the rebuild lock, because rebuilds also replace
+ * replicas. Thread-safe; blocks.
  */
 public final class ReplicaCopies {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaCopies.class);
 
   private final RaftHost host;
+  private final Store store;
+  private final Path groups;
   private final RebuildSwitch rebuildSwitch;
 
   private final RaftGroupLifecycle lifecycle;
@@ -24,6 +33,8 @@ public final class ReplicaCopies {
 
   ReplicaCopies(
       RaftHost host,
+      Store store,
+      Path groups,
       RebuildSwitch rebuildSwitch,
       RaftGroupLifecycle lifecycle,
       RaftListener listener) {
@@ -31,7 +42,42 @@ public final class ReplicaCopies {
     this.rebuildSwitch = rebuildSwitch;
 
     this.lifecycle = lifecycle;
+    this.store = store;
+    this.groups = groups;
     this.listener = listener;
+  }
+
+  /**
+   * Makes the local replica the only member of its group; see {@link SingleCopyRecovery}. A failure
+   * stops the process, and the next start completes the recovery.
+   *
+   * @param recoveries how often the group was recovered, including this time
+   */
+  public void recover(long group, int recoveries) {
+    synchronized (rebuildSwitch) { // excludes removals and rebuilds
+      if (recoveries <= host.recoveries(group)) {
+        return; // Already done.
+      }
+      RaftGroupId id = RaftGroupIds.toRatis(group, recoveries);
+      LOG.warn(
+          "recovering a Raft group with this node as its only member raftGroup={} recoveries={}",
+          group,
+          recoveries);
+      listener.rebuilding(group);
+      try {
+        lifecycle.close(group);
+        host.rebuilds().discard(group);
+        store.flush();
+        SingleCopyRecovery.begin(groups, id, store, host.peerId());
+        lifecycle.add(RaftGroup.valueOf(id, PeerNameResolver.peer(host.peerId())), false);
+        host.recovered(group, id);
+      } catch (RuntimeException e) {
+        listener.fatal("group " + group + " could not be recovered", e);
+        throw e;
+      } finally {
+        listener.rebuilt(group);
+      }
+    }
   }
 
   /**

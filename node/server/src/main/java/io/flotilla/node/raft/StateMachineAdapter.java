@@ -59,7 +59,7 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaTerms
   private final Rebuilds rebuilds;
   private final EventCopy eventCopy;
   private final ReplicaTerms leaderTerms;
-  private final PendingProposals proposals = new PendingProposals();
+  final PendingProposals proposals = new PendingProposals();
   private volatile @Nullable Path logFolder;
 
   private @Nullable StateMachine machine;

@@ -8,6 +8,7 @@ import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftGroupStatus;
+import io.flotilla.proto.state.v1.RaftGroupLeader;
 import io.flotilla.proto.state.v1.ReportLeaders;
 import java.time.Duration;
 import java.util.List;
@@ -37,6 +38,10 @@ public record MetadataRaftGroup(
 
   /** The route to the metadata leader. */
   Route leader(Router router) {
+    RaftGroupLeader told = raft.conditions().toldLeader(RaftGroupIds.METADATA, term());
+    if (told != null) {
+      return router.there(told.getNodeId(), told.getTerm(), "the metadata");
+    }
     Replica replica = replica();
     if (replica == null && !observer.isObserving()) {
       return new Route.Nowhere("the cluster is not formed yet");
@@ -104,6 +109,23 @@ public record MetadataRaftGroup(
       }
     }
     return leaders.build();
+  }
+
+  /** On the metadata leader: the known leaders of all Raft groups. */
+  public List<RaftGroupLeader> leaders() {
+    ReportLeaders.Builder all = ReportLeaders.newBuilder();
+    int self = NodeIdentity.nodeIdOf(raft.peerId());
+    all.addLeadersBuilder().setRaftGroup(RaftGroupIds.METADATA).setNodeId(self).setTerm(term());
+    for (RaftGroupInfo group : images.get().groups().values()) {
+      if (group.group() != RaftGroupIds.METADATA && group.leaderNode() != 0) {
+        all.addLeadersBuilder()
+            .setRaftGroup(group.group())
+            .setNodeId(group.leaderNode())
+            .setTerm(group.leaderTerm())
+            .setRecoveries(group.recoveries());
+      }
+    }
+    return all.getLeadersList();
   }
 
   /** The voters' node ids, in ascending order. */

@@ -15,6 +15,8 @@ import io.grpc.ClientInterceptors;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The channels to the client ports of nodes, by node id. Thread-safe. */
@@ -53,6 +55,21 @@ public record NodeChannels(AddressBook addresses, PeerChannels channels) {
   /** A stub for unary calls to a node's PeerService. */
   public PeerServiceFutureStub peer(int node, @Nullable Payer payer) {
     return PeerServiceGrpc.newFutureStub(to(node, payer));
+  }
+
+  /** The addresses of all nodes, in the format of the configuration. */
+  public List<String> all() {
+    return addresses.nodes().stream()
+        .map(addresses::of)
+        .filter(Objects::nonNull)
+        .map(ClusterNode::toString)
+        .toList();
+  }
+
+  /** A new connection, on which no other call can be delayed. The caller closes it. */
+  public ManagedChannel open(int node) {
+    ClusterNode at = address(node);
+    return channels.separate(at.host(), at.grpcPort());
   }
 
   /** The number of nodes with a known address. Some may not have registered yet. */

@@ -34,7 +34,7 @@ public final class PeerChannels implements AutoCloseable {
   private static final long PLAINTEXT_GRACE_SECONDS = 5;
 
   /** The channels to one address, all with TLS or all without. */
-  private record Peer(ManagedChannel own, UserChannels users) {
+  private record Peer(ManagedChannel own, UserChannels users, Supplier<ManagedChannel> open) {
     void close() {
       own.shutdownNow();
       users.all().forEach(ManagedChannel::shutdownNow);
@@ -81,6 +81,10 @@ public final class PeerChannels implements AutoCloseable {
     };
   }
 
+  ManagedChannel separate(String host, int port) {
+    return peer(host, port).open.get();
+  }
+
   private Peer peer(String host, int port) {
     String key = host + ":" + port;
     PeerEncryption peer =
@@ -93,7 +97,7 @@ public final class PeerChannels implements AutoCloseable {
     Peer found =
         channels.computeIfAbsent(
             tls == null ? key : key + "/tls",
-            missing -> new Peer(open.get(), new UserChannels(open)));
+            missing -> new Peer(open.get(), new UserChannels(open), open));
     if (UserChannels.hasFailed(found.own)) {
       // Callers have their own backoff. gRPC's backoff would grow to two minutes, and a node that
       // is back would appear unreachable for that long.

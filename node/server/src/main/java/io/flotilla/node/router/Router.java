@@ -14,9 +14,11 @@ import io.flotilla.node.partition.PartitionSet;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.AddressBook;
+import io.flotilla.node.raft.group.NodeConditions;
 import io.flotilla.node.raft.group.RaftGroupStatus;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
+import io.flotilla.proto.state.v1.RaftGroupLeader;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -97,6 +99,13 @@ public final class Router {
       return new Route.Nowhere(what + " is not known here");
     }
     Replica replica = raft.replica(group.group());
+    if (conditions().isDegraded()) {
+      long term = Math.max(group.leaderTerm(), replica == null ? 0 : replica.status().term());
+      RaftGroupLeader told = conditions().toldLeader(group.group(), term);
+      if (told != null && told.getRecoveries() == group.recoveries()) {
+        return there(told.getNodeId(), told.getTerm(), what);
+      }
+    }
     if (replica != null && !partitions.mayHaveLeft(group)) {
       RaftGroupStatus status = replica.status();
       if (status.role() == RaftGroupStatus.Role.LEADER) {
@@ -201,13 +210,24 @@ public final class Router {
     return open == null || open.joining() ? null : open;
   }
 
-  /** Like {@link #local}, for readers: also null while its rows are wrong or unchecked. */
+  /** Like {@link #local}, for readers: also null while its rows are wrong, unchecked or stale. */
   public @Nullable Partition readable(PartitionId id) {
     Partition open = local(id);
     RaftGroupInfo group = group(id);
+    Replica replica = group == null ? null : raft.replica(group.group());
+    boolean stale = replica != null && replica.isStale();
     boolean unchecked = group != null && raft.divergence().awaitsLeader(group.group());
     unchecked |= group != null && partitions.mayHaveLeft(group);
-    return open == null || open.quarantined() || unchecked ? null : open;
+    return open == null || open.quarantined() || unchecked || stale ? null : open;
+  }
+
+  /** Why a node is degraded, by its last report; empty if it is not, or is silent. */
+  public String degradedReason(int node) {
+    return conditions().of(node).getReason();
+  }
+
+  public NodeConditions conditions() {
+    return raft.conditions();
   }
 
   public TopicLookup topics() {

@@ -57,7 +57,7 @@ class MovePlanTest {
   private void nodes(String... racks) {
     for (String rack : racks) {
       int id = nodes.size() + 1;
-      nodes.put(id, new NodeInfo(id, "a", "h", 1, 2, rack, "1", false, 1, false, List.of()));
+      nodes.put(id, new NodeInfo(id, "a", "h", 1, 2, rack, "1", false, 1, false, List.of(), null));
       states.put(id, FIT);
     }
   }

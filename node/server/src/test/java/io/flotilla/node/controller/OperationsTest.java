@@ -72,7 +72,8 @@ class OperationsTest {
         (id, state) ->
             nodes.put(
                 id,
-                new NodeInfo(id, "a", "h", 1, 2, "", "1", state.drained(), 1, false, List.of())));
+                new NodeInfo(
+                    id, "a", "h", 1, 2, "", "1", state.drained(), 1, false, List.of(), null)));
     MetadataImage image = new MetadataImage(1, nodes, new TreeMap<>(), topics, groups, 1, 9_999);
     return new Operations(
         image, new MovePlan(image, states, PartitionConfig.defaults(), uses), uses);

@@ -51,7 +51,8 @@ class PlacementTest {
   private static List<NodeInfo> nodes(String... racks) {
     List<NodeInfo> nodes = new ArrayList<>();
     for (int i = 0; i < racks.length; i++) {
-      nodes.add(new NodeInfo(i + 1, "aa", "h", 1, 2, racks[i], "1", false, 1, false, List.of()));
+      nodes.add(
+          new NodeInfo(i + 1, "aa", "h", 1, 2, racks[i], "1", false, 1, false, List.of(), null));
     }
     return nodes;
   }

@@ -36,7 +36,8 @@ class VoterPlanTest {
   }
 
   private void put(int id, String rack, boolean draining, boolean observer) {
-    nodes.put(id, new NodeInfo(id, "i", "h", 1, 2, rack, "v", draining, 2, observer, List.of()));
+    nodes.put(
+        id, new NodeInfo(id, "i", "h", 1, 2, rack, "v", draining, 2, observer, List.of(), null));
   }
 
   private void drain(int id) {

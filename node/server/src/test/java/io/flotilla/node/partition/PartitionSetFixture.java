@@ -97,7 +97,8 @@ public abstract class PartitionSetFixture {
   /** Topic 1 with one partition in group 1000, or what is left when it was deleted. */
   protected MetadataImage topic(boolean there) {
     NodeInfo node =
-        new NodeInfo(1, "aa", "127.0.0.1", 1, self.raftPort(), "", "", false, 1, false, List.of());
+        new NodeInfo(
+            1, "aa", "127.0.0.1", 1, self.raftPort(), "", "", false, 1, false, List.of(), null);
     TopicInfo orders =
         new TopicInfo(
             1, "orders", 1, 0, List.of(1000L), StoredTopicSettings.getDefaultInstance(), List.of());

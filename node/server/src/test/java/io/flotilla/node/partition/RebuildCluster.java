@@ -212,7 +212,18 @@ final class RebuildCluster implements AutoCloseable {
             infos.put(
                 a.id(),
                 new NodeInfo(
-                    a.id(), "aa", a.host(), 1, a.raftPort(), "", "", false, 1, false, List.of())));
+                    a.id(),
+                    "aa",
+                    a.host(),
+                    1,
+                    a.raftPort(),
+                    "",
+                    "",
+                    false,
+                    1,
+                    false,
+                    List.of(),
+                    null)));
     TopicInfo orders =
         new TopicInfo(
             1, "orders", 1, 0, List.of(GROUP), StoredTopicSettings.getDefaultInstance(), List.of());

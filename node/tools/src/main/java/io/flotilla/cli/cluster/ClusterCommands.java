@@ -72,6 +72,10 @@ public final class ClusterCommands {
             "Lists join tokens, revokes one, or turns them off.",
             () -> new NodeTokensCommand())
         .with(
+            "mark",
+            "Bars a node from leading, or turns off its check for a slow disk or network.",
+            () -> new NodeMarkCommand())
+        .with(
             "drain",
             "Moves all replicas off the given nodes, so that these nodes can be removed.",
             () -> new NodeDrainCommand())

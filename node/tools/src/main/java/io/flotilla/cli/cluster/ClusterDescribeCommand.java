@@ -77,7 +77,12 @@ final class ClusterDescribeCommand extends WatchableAction<ClusterDetail> {
     return new Table<NodeRow>()
         .number("NODE", NodeRow::node)
         .text("ADDRESS", NodeRow::address)
-        .text("STATE", row -> row.state() + (row.draining() ? ", draining" : ""))
+        .text(
+            "STATE",
+            row ->
+                row.state()
+                    + (row.draining() ? ", draining" : "")
+                    + (row.degraded() == null ? "" : ", degraded"))
         .number("LEADERS", NodeRow::leaders)
         .number("REPLICAS", NodeRow::replicas)
         .text("DISK", NodeRow::disk)

@@ -33,6 +33,7 @@ record ClusterDetail(
       @Doc("Host and client port.") String address,
       @Doc("up, unreachable or unknown.") String state,
       @Doc("Its replicas move to other nodes, and it gets no new ones.") boolean draining,
+      @Doc("Why it should lead nothing; null if it is not degraded.") @Nullable String degraded,
       @Doc("It fetches the metadata and does not vote. Five other nodes are the voters.")
           boolean observer,
       @Doc("How many partitions it leads.") int leaders,
@@ -93,6 +94,7 @@ record ClusterDetail(
         DisplayFormat.address(node.host(), node.port()),
         node.state().name().toLowerCase(Locale.ROOT),
         node.draining(),
+        node.degradedReason().isEmpty() ? null : node.degradedReason(),
         node.observer(),
         node.leaderCount(),
         node.replicaCount(),

@@ -198,7 +198,9 @@ final class DiagnosisTest {
             false,
             false,
             addresses,
-            awaitsUpgrade));
+            awaitsUpgrade,
+            "",
+            NodeDescription.Mark.AUTO));
   }
 
   @Test

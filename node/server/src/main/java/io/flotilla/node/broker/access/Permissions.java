@@ -53,6 +53,7 @@ import io.flotilla.proto.v1.ListRestoresRequest;
 import io.flotilla.proto.v1.ListScheduledRequest;
 import io.flotilla.proto.v1.ListTopicsRequest;
 import io.flotilla.proto.v1.ListUsersRequest;
+import io.flotilla.proto.v1.MarkNodeRequest;
 import io.flotilla.proto.v1.MoveLeaderRequest;
 import io.flotilla.proto.v1.OpenProducerRequest;
 import io.flotilla.proto.v1.PromoteClusterRequest;
@@ -195,6 +196,7 @@ final class Permissions {
     operate(RecoverClusterRequest.class);
     operate(DrainNodesRequest.class);
     operate(RemoveNodeRequest.class);
+    operate(MarkNodeRequest.class);
     operate(BalanceReplicasRequest.class);
     inspect(ListOperationsRequest.class);
     operate(CancelOperationRequest.class);

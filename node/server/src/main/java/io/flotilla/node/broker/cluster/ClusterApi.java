@@ -19,6 +19,7 @@ import io.flotilla.node.controller.PlannedMove;
 import io.flotilla.node.controller.ReplicaBalancer;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.router.Router;
+import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.v1.BalanceReplicasRequest;
 import io.flotilla.proto.v1.BalanceReplicasResponse;
 import io.flotilla.proto.v1.CancelOperationRequest;
@@ -31,6 +32,8 @@ import io.flotilla.proto.v1.DrainNodesRequest;
 import io.flotilla.proto.v1.DrainNodesResponse;
 import io.flotilla.proto.v1.ListOperationsRequest;
 import io.flotilla.proto.v1.ListOperationsResponse;
+import io.flotilla.proto.v1.MarkNodeRequest;
+import io.flotilla.proto.v1.MarkNodeResponse;
 import io.flotilla.proto.v1.Node;
 import io.flotilla.proto.v1.RecoverClusterRequest;
 import io.flotilla.proto.v1.RecoverClusterResponse;
@@ -160,6 +163,20 @@ public final class ClusterApi {
                 .remove(request.getNodeId())
                 .thenApply(done -> RemoveNodeResponse.getDefaultInstance()),
         stub -> stub.removeNode(request));
+  }
+
+  public CompletableFuture<MarkNodeResponse> markNode(Admission call, MarkNodeRequest request) {
+    MetadataCommand.Builder command = MetadataCommand.newBuilder();
+    command.getMarkNodeBuilder().setNodeId(request.getNodeId());
+    if (request.hasDegraded()) {
+      command.getMarkNodeBuilder().setDegraded(request.getDegraded());
+    }
+    MarkNodeResponse response = MarkNodeResponse.getDefaultInstance();
+    return atLeader(
+        call,
+        request,
+        () -> router.proposeHere(command.build()).thenApply(done -> response),
+        stub -> stub.markNode(request));
   }
 
   public CompletableFuture<BalanceReplicasResponse> balanceReplicas(
@@ -303,7 +320,9 @@ public final class ClusterApi {
   private DescribeClusterResponse withReplicas(
       MetadataImage image, Map<Integer, ReplicaCollector.Response> reported, TopicMask mask) {
     DescribeClusterResponse.Builder description = description(image);
-    for (Node node : Descriptions.nodes(image)) {
+    for (Node listed : Descriptions.nodes(image)) {
+      String degraded = router.degradedReason(listed.getNodeId());
+      Node node = listed.toBuilder().setDegradedReason(degraded).build();
       ReplicaCollector.Response response = reported.get(node.getNodeId());
       description.addNodes(
           response == null

@@ -132,9 +132,9 @@ record FetchCall(
   }
 
   private ReadResult read(Partition local, FetchRequest request) {
-    if (local.closed()) {
+    if (local.refusesReaders()) {
       router.image().existingTopic(request.getTopic(), local.id().topicId());
-      throw FlotillaException.notLeader("the replica on this node was closed", null);
+      throw FlotillaException.notLeader("the replica on this node was closed, or is stale", null);
     }
     int bytesMax = bytesMax(request);
     context.account().reserve(bytesMax);

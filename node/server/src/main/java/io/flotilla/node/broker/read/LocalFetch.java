@@ -70,9 +70,10 @@ final class LocalFetch implements FetchSource {
 
   @Override
   public @Nullable FetchStreamResponse next(int bytesMax) {
-    if (partition.closed()) {
+    if (partition.refusesReaders()) {
       throw FlotillaException.notLeader(
-          "the replica of partition " + partition.id() + " on this node was closed", null);
+          "the replica of partition " + partition.id() + " on this node was closed, or is stale",
+          null);
     }
     ReadResult read;
     try {

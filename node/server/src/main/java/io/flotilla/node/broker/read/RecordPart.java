@@ -108,7 +108,7 @@ final class RecordPart {
       return;
     }
     try {
-      if (request.forwards() ? from.closed() : !from.leads()) {
+      if (request.forwards() ? from.refusesReaders() : !from.leads()) {
         throw FlotillaException.notLeader("this node no longer serves " + from.id(), null);
       }
       from.gate().requireReadable();

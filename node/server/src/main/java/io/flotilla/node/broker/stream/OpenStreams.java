@@ -33,6 +33,8 @@ public final class OpenStreams {
           "the caller's permissions have changed, or cannot be confirmed: open a new stream",
           END_MAX);
 
+  private static final Duration REDIRECT_GRACE = Duration.ofSeconds(3);
+
   private static final GoAway TOKEN_ENDS =
       message(
           "the token expires: open a new stream with a new token", Caller.ENDED_GRACE.dividedBy(2));
@@ -124,6 +126,12 @@ public final class OpenStreams {
   /** In the mode observe, records again which streams would be rejected. */
   public void reportTolerated() {
     streams.values().forEach(open -> open.caller.reportTolerated());
+  }
+
+  /** Sends GoAway on the streams that are open now. A client may know no other node, and return. */
+  public void redirect(String why) {
+    GoAway goAway = message(why, REDIRECT_GRACE);
+    streams.keySet().forEach(stream -> stream.goAway(goAway));
   }
 
   /** Sends GoAway on all streams, also on those that start later. */

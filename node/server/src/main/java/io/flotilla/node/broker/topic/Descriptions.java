@@ -108,8 +108,9 @@ public final class Descriptions {
     }
     List<Node> nodes = new ArrayList<>();
     for (NodeInfo node : image.nodes().values()) {
+      Boolean mark = node.markedDegraded();
       nodes.add(
-          Node.newBuilder()
+          (mark == null ? Node.newBuilder() : Node.newBuilder().setMarkedDegraded(mark))
               .setNodeId(node.nodeId())
               .setHost(node.host())
               .setPort(node.grpcPort())

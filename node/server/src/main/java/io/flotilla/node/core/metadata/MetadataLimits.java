@@ -27,6 +27,9 @@ public final class MetadataLimits {
   /** The feature level from which a rebuild keeps the replica's events. */
   public static final int EVENT_COPY_LEVEL = 3;
 
+  /** Software that supports this level returns no leadership to a degraded node. */
+  public static final int HEALTH_LEVEL = 3;
+
   /** The feature level that introduces the backup. */
   public static final int BACKUP_LEVEL = 3;
 

@@ -136,7 +136,8 @@ public final class MetadataReader {
         row.getDraining(),
         Math.max(1, row.getFeatureLevel()),
         row.getObserver(),
-        row.getKafkaEndpointsList());
+        row.getKafkaEndpointsList(),
+        row.hasDegraded() ? row.getDegraded() : null);
   }
 
   static TopicInfo topic(TopicState row) {

@@ -5,6 +5,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.ChangeVoters;
 import io.flotilla.proto.state.v1.DrainNodes;
+import io.flotilla.proto.state.v1.MarkNode;
 import io.flotilla.proto.state.v1.MetadataCounters;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.RaftGroupLeader;
@@ -35,7 +36,7 @@ record NodeCommands(MetadataState state) {
     int nodeId = command.getNodeId() == 0 ? idFor(command) : command.getNodeId();
     NodeInfo before = state.nodes().get(nodeId);
     RegisterNode row =
-        command.toBuilder()
+        marked(command.toBuilder(), before == null ? null : before.markedDegraded())
             .setNodeId(nodeId)
             .clearJoinsAbove()
             .clearFeatureLevelMin()
@@ -196,6 +197,23 @@ record NodeCommands(MetadataState state) {
     }
   }
 
+  void mark(MarkNode command, WriteBatch batch) {
+    NodeInfo node = state.nodes().get(command.getNodeId());
+    if (node == null) {
+      throw FlotillaException.invalid(
+          "node_id is " + command.getNodeId() + "; the nodes are " + state.nodes().keySet());
+    }
+    Boolean degraded = command.hasDegraded() ? command.getDegraded() : null;
+    if (!Objects.equals(degraded, node.markedDegraded())) {
+      state.putNode(marked(row(node), degraded).build(), batch);
+      state.raiseRevision(batch);
+    }
+  }
+
+  private static RegisterNode.Builder marked(RegisterNode.Builder row, @Nullable Boolean degraded) {
+    return degraded == null ? row.clearDegraded() : row.setDegraded(degraded);
+  }
+
   void remove(RemoveNode command, WriteBatch batch) {
     int nodeId = command.getNodeId();
     MetadataCounters counters = state.counters();
@@ -227,7 +245,7 @@ record NodeCommands(MetadataState state) {
   }
 
   private static RegisterNode.Builder row(NodeInfo node) {
-    return RegisterNode.newBuilder()
+    return marked(RegisterNode.newBuilder(), node.markedDegraded())
         .setNodeId(node.nodeId())
         .setIncarnation(node.incarnation())
         .setHost(node.host())

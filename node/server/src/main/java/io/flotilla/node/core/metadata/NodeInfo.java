@@ -4,6 +4,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.KafkaEndpoint;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A node's latest registration. Immutable.
@@ -16,6 +17,7 @@ import java.util.List;
  * @param featureLevel the highest {@link io.flotilla.node.model.FeatureLevel} that it supports
  * @param observer it follows the metadata without a vote
  * @param kafka where Kafka clients reach it
+ * @param markedDegraded an operator's verdict; null if the node judges itself
  */
 public record NodeInfo(
     int nodeId,
@@ -28,7 +30,8 @@ public record NodeInfo(
     boolean draining,
     int featureLevel,
     boolean observer,
-    List<KafkaEndpoint> kafka) {
+    List<KafkaEndpoint> kafka,
+    @Nullable Boolean markedDegraded) {
 
   /** Throws if this node does not support the feature level. */
   public void requireLevel(int level) {

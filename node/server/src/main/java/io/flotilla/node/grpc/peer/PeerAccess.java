@@ -102,6 +102,7 @@ public record PeerAccess(NodeSecurity security) implements ServerInterceptor {
           REPORT_MEMBERS,
           DRAIN_NODES,
           REMOVE_NODE,
+          MARK_NODE,
           RAISE_FEATURE_LEVEL,
           CHANGE_VOTERS,
           COMMAND_NOT_SET ->

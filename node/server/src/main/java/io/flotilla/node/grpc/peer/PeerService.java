@@ -8,6 +8,7 @@ import io.flotilla.node.broker.topic.SelfDescription;
 import io.flotilla.node.broker.verify.ReplicaDigests;
 import io.flotilla.node.grpc.access.CallGate;
 import io.flotilla.node.grpc.call.GrpcStream;
+import io.flotilla.node.membership.HealthMonitor;
 import io.flotilla.node.membership.Membership;
 import io.flotilla.node.membership.Recovery;
 import io.flotilla.node.membership.ReportExchange;
@@ -28,6 +29,8 @@ import io.flotilla.proto.internal.v1.DescribeReplicasRequest;
 import io.flotilla.proto.internal.v1.DescribeReplicasResponse;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
+import io.flotilla.proto.internal.v1.EchoRequest;
+import io.flotilla.proto.internal.v1.EchoResponse;
 import io.flotilla.proto.internal.v1.FetchMetadataRequest;
 import io.flotilla.proto.internal.v1.FetchMetadataResponse;
 import io.flotilla.proto.internal.v1.HelloRequest;
@@ -142,6 +145,15 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
   }
 
   @Override
+  public void echo(EchoRequest request, StreamObserver<EchoResponse> observer) {
+    if (request.getPayload().size() > HealthMonitor.ECHO_BYTES) {
+      throw FlotillaException.invalid("payload exceeds " + HealthMonitor.ECHO_BYTES + " bytes");
+    }
+    observer.onNext(EchoResponse.newBuilder().setPayload(request.getPayload()).build());
+    observer.onCompleted();
+  }
+
+  @Override
   public void join(JoinRequest request, StreamObserver<JoinResponse> observer) {
     NodeIdentity self = identity.self();
     if (!self.formed()) {
@@ -169,7 +181,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
                     .propose(joining(request, self), context.left(), null)
                     .thenApply(outcome -> known.setNodeId(outcome.getNodeId()))
                 : CompletableFuture.completedFuture(known))
-            .thenApply(builder -> builder.addAllNodes(reports.all()).build());
+            .thenApply(builder -> builder.addAllNodes(router.channels().all()).build());
     respond(observer, reply);
   }
 

@@ -28,9 +28,10 @@ import org.apache.ratis.util.ProtoUtils;
 /**
  * Adds this node's identity to the headers of each Raft call. A leader or candidate also adds its
  * {@link LeaderTerms} to the first message, in a field that Ratis does not know. Cancels the calls
- * of a replica that has diverged. Thread-safe; runs on the sending thread.
+ * of a replica that has diverged or resigned. Thread-safe; runs on the sending thread.
  */
-public record SenderInterceptor(IdentityCheck identity, DivergenceCheck divergence)
+public record SenderInterceptor(
+    IdentityCheck identity, DivergenceCheck divergence, HealthInterceptor health)
     implements ClientInterceptor {
   static final Metadata.Key<String> CLUSTER =
       Metadata.Key.of(Sender.CLUSTER_HEADER, Metadata.ASCII_STRING_MARSHALLER);
@@ -93,6 +94,9 @@ public record SenderInterceptor(IdentityCheck identity, DivergenceCheck divergen
     public void sendMessage(Q message) {
       Q complete = message;
       try {
+        if (health.withholds(message)) {
+          throw new IOException("the local replica has resigned");
+        }
         if (!introduced || divergence.stopsAny()) {
           complete = complete(message);
         }

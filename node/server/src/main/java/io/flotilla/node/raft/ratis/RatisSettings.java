@@ -4,6 +4,7 @@ import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.raft.interceptor.ApplyBacklogInterceptor;
 import io.flotilla.node.raft.interceptor.ClosedRaftGroupInterceptor;
 import io.flotilla.node.raft.interceptor.FlushedReplyInterceptor;
+import io.flotilla.node.raft.interceptor.HealthInterceptor;
 import io.flotilla.node.raft.interceptor.IdentityInterceptor;
 import io.flotilla.node.raft.interceptor.PeerServiceInterceptor;
 import io.flotilla.node.raft.interceptor.VoteInterceptor;
@@ -205,6 +206,7 @@ public final class RatisSettings {
       ClosedRaftGroupInterceptor closed,
       VoteInterceptor votes,
       ApplyBacklogInterceptor backlog,
+      HealthInterceptor health,
       ToLongFunction<RaftGroupId> flushed,
       ServerTransportFilter connections,
       RaftTls tls) {
@@ -216,6 +218,7 @@ public final class RatisSettings {
                 .intercept(backlog)
                 .intercept(votes)
                 .intercept(closed)
+                .intercept(health)
                 .intercept(identity)
                 .addTransportFilter(connections));
   }

@@ -56,7 +56,8 @@ class MetadataMachineTest {
     done(register(2, "x"));
     NodeInfo node = metadata.image().node(2);
     assertThat(node)
-        .isEqualTo(new NodeInfo(2, "x", "host2", 9000, 9001, "", "1", false, 1, false, List.of()));
+        .isEqualTo(
+            new NodeInfo(2, "x", "host2", 9000, 9001, "", "1", false, 1, false, List.of(), null));
     assertThat(Objects.requireNonNull(node).peerId()).isEqualTo("2.x");
   }
 

@@ -31,11 +31,15 @@ class SingleCopyRecoveryTest {
       nodes.close(2);
       nodes.close(3);
 
-      nodes.node(1).host.recover(RaftNodes.GROUP, 1);
+      nodes.node(1).host.copies().recover(RaftNodes.GROUP, 1);
 
       assertThat(nodes.count()).isEqualTo(counted + 1);
       assertThat(nodes.members()).containsExactly(RaftNodes.peer(1, "aa"));
-      nodes.node(1).host.recover(RaftNodes.GROUP, 1); // Repeating the request changes nothing.
+      nodes
+          .node(1)
+          .host
+          .copies()
+          .recover(RaftNodes.GROUP, 1); // Repeating the request changes nothing.
       assertThat(nodes.count()).isEqualTo(counted + 2);
 
       nodes.wipe(2);
@@ -57,7 +61,7 @@ class SingleCopyRecoveryTest {
       countOn(nodes); // Node 1 lacks this.
       nodes.close(2);
       nodes.close(3);
-      nodes.open(1, "aa").host.recover(RaftNodes.GROUP, 1);
+      nodes.open(1, "aa").host.copies().recover(RaftNodes.GROUP, 1);
       assertThat(nodes.count()).isEqualTo(counted + 1);
 
       RaftHost back = nodes.open(2, "aa").host;

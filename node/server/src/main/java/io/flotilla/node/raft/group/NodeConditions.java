@@ -1,0 +1,90 @@
+package io.flotilla.node.raft.group;
+
+import com.google.common.collect.Maps;
+import io.flotilla.node.model.IdentityCheck;
+import io.flotilla.node.model.NodeIdentity;
+import io.flotilla.proto.internal.v1.Condition;
+import io.flotilla.proto.internal.v1.NodeHealth;
+import io.flotilla.proto.state.v1.RaftGroupLeader;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** How fit this node and the others are to lead, by their reports. Thread-safe; never blocks. */
+public final class NodeConditions {
+
+  private static final NodeHealth SILENT =
+      NodeHealth.newBuilder().setCondition(Condition.CONDITION_SILENT).build();
+
+  private final int nodeId;
+  private volatile NodeHealth own = NodeHealth.getDefaultInstance();
+  private volatile Map<Integer, NodeHealth> others = Map.of();
+  private volatile Map<Long, RaftGroupLeader> leaders = Map.of();
+  private volatile long leadersNanos;
+
+  public NodeConditions(String peerId) {
+    nodeId = NodeIdentity.nodeIdOf(peerId);
+  }
+
+  /** Whether a node in this condition would slow the clients of its leaders. */
+  public static boolean isSlow(NodeHealth health) {
+    return health.getConditionValue() >= Condition.CONDITION_SLOW_LINK_VALUE;
+  }
+
+  /** Replaces all reports. The nodes that {@code reporting} lacks are silent. */
+  public void update(NodeHealth self, Map<Integer, NodeHealth> reporting) {
+    others = Map.copyOf(reporting);
+    own = self;
+  }
+
+  public NodeHealth own() {
+    return own;
+  }
+
+  public NodeHealth of(int node) {
+    return node == nodeId ? own : others.getOrDefault(node, SILENT);
+  }
+
+  public NodeHealth of(String peerId) {
+    return of(NodeIdentity.nodeIdOf(peerId));
+  }
+
+  public boolean isDegraded() {
+    return own.getCondition() != Condition.CONDITION_UNSPECIFIED;
+  }
+
+  /**
+   * Whether this node should give up its leaderships. If over a third of the nodes are slow, the
+   * cause is probably load, and fewer nodes could not carry it.
+   */
+  public boolean mustYield(int nodes) {
+    long slow = 1 + others.values().stream().filter(NodeConditions::isSlow).count();
+    return switch (own.getCondition()) {
+      case CONDITION_UNSPECIFIED -> false;
+      case CONDITION_MARKED, CONDITION_HUNG_DISK -> true;
+      default -> 3 * slow <= nodes;
+    };
+  }
+
+  /** Takes the leaders that the metadata leader tells a degraded node. */
+  public void learnLeaders(List<RaftGroupLeader> told) {
+    if (!told.isEmpty()) {
+      leaders = Maps.uniqueIndex(told, RaftGroupLeader::getRaftGroup);
+      leadersNanos = System.nanoTime();
+    }
+  }
+
+  /**
+   * Another node that leads the group in this term or a later one, if this node was just told of
+   * it. A replica cannot learn that itself while its disk hangs, since it must first save the term.
+   */
+  public @Nullable RaftGroupLeader toldLeader(long group, long term) {
+    RaftGroupLeader told = isDegraded() ? leaders.get(group) : null;
+    return told != null
+            && told.getNodeId() != nodeId
+            && told.getTerm() >= term
+            && System.nanoTime() - leadersNanos < IdentityCheck.EXPIRY.toNanos()
+        ? told
+        : null;
+  }
+}

@@ -27,6 +27,7 @@ import io.flotilla.node.disk.DiskGuard;
 import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.grpc.ServiceHealth;
 import io.flotilla.node.grpc.peer.PeerService;
+import io.flotilla.node.membership.DamagedData;
 import io.flotilla.node.membership.HealthMonitor;
 import io.flotilla.node.membership.Membership;
 import io.flotilla.node.membership.PeerRaftGroupSource;
@@ -96,6 +97,7 @@ public final class FlotillaNode implements AutoCloseable {
   private final PeerReports peers;
   private final HealthMonitor monitor;
   private final Registration registration;
+  private final DamagedData damaged;
   private final Scrubber scrubber;
   private final Backups backups;
   private final Broker broker;
@@ -157,6 +159,7 @@ public final class FlotillaNode implements AutoCloseable {
             probe,
             this.fatal);
     store = startup.openStore();
+    damaged = new DamagedData(config.dir(), diskGuard::status);
 
     raft =
         new RaftHost(
@@ -326,6 +329,7 @@ public final class FlotillaNode implements AutoCloseable {
     health.follow(
         reports.recovery()::obstacle,
         () -> !raft.divergence().diverged().isEmpty() || monitor.repelsClients());
+    damaged.start(membership.replicas(), reports.recovery());
     listeners.grpc.ready(true);
     stage = Stage.SERVING;
     LOG.info(
@@ -374,6 +378,7 @@ public final class FlotillaNode implements AutoCloseable {
     listeners.close(killed, closing);
     closing.step(backups::close);
     closing.step(monitor::close);
+    closing.step(damaged::close);
     closing.step(reports::close);
     closing.step(observer::close);
     closing.step(scrubber::close);

@@ -5,6 +5,7 @@ import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.MetadataReader;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.membership.DamagedData;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.raft.disk.RaftGroupFolders;
 import io.flotilla.node.raft.disk.RaftGroupRows;
@@ -71,7 +72,7 @@ final class StartupRecovery {
     this.folders = new RaftGroupFolders(config.dir().resolve(DataFolder.RAFT));
     this.copy = new MetadataCopyFile(config.dir());
     this.storeDir = config.dir().resolve(DataFolder.STORE);
-    this.aside = config.dir().resolve("damaged");
+    this.aside = config.dir().resolve(DamagedData.FOLDER);
     Bootstrap.checked(probe.identity().self(), config.nodes(), config.joins());
   }
 

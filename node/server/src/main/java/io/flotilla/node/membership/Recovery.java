@@ -79,13 +79,14 @@ public final class Recovery implements AutoCloseable {
     for (long group : raft.groups()) {
       Replica replica = raft.replica(group);
       CopyState state = replica == null ? null : replica.copy();
-      if (state != null) {
+      if (replica != null && state != null) {
         copies.addCopies(
             withRebuild(group)
                 .setRaftGroup(group)
                 .setRecoveries(raft.recoveries(group))
                 .setLeader(state.leader())
                 .setStopped(raft.divergence().isStopped(group))
+                .setDamaged(replica.isQuarantined())
                 .addAllMembers(state.members())
                 .addAllPreviousMembers(state.previous())
                 .setLastTerm(state.term())

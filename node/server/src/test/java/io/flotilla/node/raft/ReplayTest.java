@@ -79,6 +79,26 @@ class ReplayTest {
     }
   }
 
+  /** All that it missed fits into the connection's buffers, and waits there beyond the timeout. */
+  @Test
+  @Tag("campaign")
+  void aSlowNodeIsNotSentAgainWhatItHasNotReadYet() throws Exception {
+    try (RaftNodes nodes = new RaftNodes(folder, 3, ROOMY, Duration.ZERO)) {
+      int away = stopFollower(nodes);
+      append(nodes, 1_000, 1_000);
+      Node other = nodes.node(1 + 2 + 3 - nodes.leader() - away);
+
+      Node back = nodes.open(away, "aa");
+      synchronized (back.applying) {
+        await().during(Duration.ofSeconds(15)).atMost(SOON).until(() -> back.counted() < 1_000);
+      }
+      append(nodes, 2_000, 1_000);
+
+      await().atMost(SOON).until(() -> back.counted() > 3_000 && other.counted() > 3_000);
+      assertThat(back.host.receivedBytes()).isLessThan(other.host.receivedBytes() * 11 / 10);
+    }
+  }
+
   @Test
   void theLogIsKeptForAJoiningMemberUntilTheDiskNeedsTheSpace() throws Exception {
     try (RaftNodes nodes = expectingAMember(RaftConfigs.withBudget(2 * MIB))) {

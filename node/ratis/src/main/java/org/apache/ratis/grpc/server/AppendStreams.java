@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.grpc.server.GrpcLogAppender.StreamObservers;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientCallStreamObserver;
 import org.jspecify.annotations.Nullable;
@@ -33,13 +34,25 @@ public final class AppendStreams {
   private static final long FULL_POLL_NANOS = 1_000_000;
 
   private final GrpcLogAppender appender;
+  private final UnansweredAppends unanswered;
   // Weak references, so that streams that ended with a lost connection can be collected.
   private final List<WeakReference<StreamObservers>> opened = new ArrayList<>();
   private @Nullable StreamObservers last;
   private long attemptNanos = System.nanoTime();
 
-  public AppendStreams(GrpcLogAppender appender) {
+  public AppendStreams(GrpcLogAppender appender, UnansweredAppends unanswered) {
     this.appender = appender;
+    this.unanswered = unanswered;
+  }
+
+  /** Records a request that is about to be sent. Call it under the appender's lock. */
+  public void sending(AppendEntriesRequestProto request) {
+    unanswered.add(request, currentPair() == null);
+  }
+
+  /** Whether the follower has yet to answer entries on the current stream. */
+  public boolean awaitsReply() {
+    return currentPair() != null && unanswered.any();
   }
 
   /** Records the current pair of streams. */
@@ -76,12 +89,12 @@ public final class AppendStreams {
     }
   }
 
-  /** Whether there are entries to send, and flow control would block the thread that sends them. */
+  /** Whether there are entries to send, and flow control or a rejection holds them back. */
   public boolean isFull() {
     StreamObservers pair = currentPair();
     return pair != null
         && pair.appendLog instanceof ClientCallStreamObserver<?> stream
-        && !stream.isReady()
+        && (!stream.isReady() || unanswered.holdsBack())
         && appender.hasAppendEntries();
   }
 

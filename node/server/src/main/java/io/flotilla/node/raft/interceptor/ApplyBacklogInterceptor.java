@@ -69,7 +69,7 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
     this.noRoom = noRoom;
   }
 
-  /** The bytes of all requests with entries, repeated ones included. */
+  /** The bytes of all entries that have arrived, repeated ones included. */
   public long receivedBytes() {
     return received.sum();
   }
@@ -120,8 +120,8 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
         int size = entry.getSerializedSize() + ENTRY_OVERHEAD_BYTES;
         sizeByIndex.put(entry.getIndex(), size);
         bytes += size;
+        received.add(entry.getSerializedSize());
       }
-      received.add(append.getSerializedSize());
       // The request's own commit index ends at its last entry.
       long committed =
           append.getCommitInfosList().stream()

@@ -13,6 +13,7 @@ import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.AppendStreams;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.grpc.server.UnansweredAppends;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.rpc.RpcFactory;
@@ -70,12 +71,12 @@ public final class FlotillaRpc implements RpcType {
     public LogAppender newLogAppender(
         RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
       FollowerNextIndex.install(follower);
-      return new Appender(server, leader, follower);
+      return new Appender(server, new UnansweredAppends(leader), follower);
     }
   }
 
   /**
-   * A log appender with ten changes from Ratis 3.3.0.
+   * A log appender with these changes from Ratis 3.3.0.
    *
    * <p>The first entry of a purged log is reported as unavailable, so a follower that needs it is
    * rebuilt. An entry is sent with the term of the previous entry, which is unknown in this case.
@@ -88,6 +89,8 @@ public final class FlotillaRpc implements RpcType {
    * the end of its log. The leader then sends them again. Ratis continues after the acknowledged
    * index. It goes back only on the reply to the request that started there, so never while it
    * sends only heartbeats.
+   *
+   * <p>Entries that are on their way are not sent again; see {@link UnansweredAppends}.
    *
    * <p>When an appender ends, its streams are cancelled; see {@link AppendStreams}.
    *
@@ -119,7 +122,8 @@ public final class FlotillaRpc implements RpcType {
    * <p>A wake-up is not lost when the appender is not waiting yet; see {@link WakeupSignal}.
    */
   private static final class Appender extends GrpcLogAppender {
-    private final AppendStreams streams = new AppendStreams(this);
+    private final AppendStreams streams;
+    private final UnansweredAppends unanswered;
     private final WakeupSignal wakeup = new WakeupSignal(this, this::getWaitTimeMs);
     private final long commitDelayNanos;
 
@@ -142,8 +146,10 @@ public final class FlotillaRpc implements RpcType {
     /** When the next rebuild notice may be sent to the follower, by System.nanoTime. */
     private long noticeNanos = System.nanoTime();
 
-    Appender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
+    Appender(RaftServer.Division server, UnansweredAppends leader, FollowerInfo follower) {
       super(server, leader, follower);
+      unanswered = leader;
+      streams = new AppendStreams(this, leader);
       boolean metadata =
           RaftGroupIds.fromRatis(server.getGroup().getGroupId()) == RaftGroupIds.METADATA;
       commitDelayNanos = metadata ? 0 : TimeUnit.MILLISECONDS.toNanos(COMMIT_DELAY_MS);
@@ -170,10 +176,10 @@ public final class FlotillaRpc implements RpcType {
       return hasAppendEntries() || getHeartbeatWaitTimeMs() <= 0;
     }
 
-    /** Requests in a full stream are still unread, even if they have timed out. */
+    /** Requests count even after their timeout; see {@link UnansweredAppends}. */
     @Override
     public boolean hasPendingDataRequests() {
-      return super.hasPendingDataRequests() || streams.isFull();
+      return super.hasPendingDataRequests() || streams.awaitsReply() || streams.isFull();
     }
 
     @Override
@@ -224,6 +230,7 @@ public final class FlotillaRpc implements RpcType {
         request = super.newAppendEntriesRequest(callId, true);
       }
       if (request != null) {
+        streams.sending(request);
         newest = callId;
         boolean plain = request.getEntriesCount() == 0 && confirmed;
         sentCommitIndex = Math.max(sentCommitIndex, plain ? committed : request.getLeaderCommit());
@@ -307,6 +314,7 @@ public final class FlotillaRpc implements RpcType {
 
     @Override
     protected long getNextIndexForInconsistency(long firstSent, long lacking) {
+      unanswered.rejected();
       if (lacking > getFollower().getMatchIndex() || lacking == firstSent) {
         return super.getNextIndexForInconsistency(firstSent, lacking);
       }

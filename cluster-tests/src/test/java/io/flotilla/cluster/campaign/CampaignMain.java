@@ -37,8 +37,7 @@ public final class CampaignMain {
     Path reports = Path.of(options.getOrDefault("reports", "cluster-tests/target/campaign"));
     boolean sound;
     try (TestBucket bucket = new TestBucket();
-        TestCluster cluster =
-            TestCluster.of(nodes).onNetwork().onDisks(DISK_BYTES).withClocks().withKafka()) {
+        TestCluster cluster = Scenario.cluster(nodes, DISK_BYTES)) {
       CampaignBackup.prepare(cluster, bucket).start();
       sound = run(new Campaign(cluster, reports, bucket), cluster, minutes, seed);
     }

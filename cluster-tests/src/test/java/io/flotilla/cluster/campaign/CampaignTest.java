@@ -35,8 +35,7 @@ class CampaignTest {
 
   @RegisterExtension
   static final TestCluster cluster =
-      CampaignBackup.prepare(
-          TestCluster.of(3).onNetwork().onDisks(DISK_BYTES).withClocks().withKafka(), bucket);
+      CampaignBackup.prepare(Scenario.cluster(3, DISK_BYTES), bucket);
 
   private static final Campaign campaign =
       new Campaign(cluster, NodeProcess.home().resolve("cluster-tests/target/campaign"), bucket);

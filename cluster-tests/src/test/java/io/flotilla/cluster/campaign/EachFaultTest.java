@@ -49,6 +49,10 @@ class EachFaultTest {
           Scenario.CLONE,
           Scenario.FOREIGN_NODE);
 
+  /** Slow links, slow disks and long outages take half a minute each, so they run at night, too. */
+  private static final Set<Scenario> LENGTHY =
+      EnumSet.range(Scenario.DELAY, Scenario.COPY_LEADER_CHANGED);
+
   /** Names of scenarios, with commas between them. They run in place of the usual ones. */
   private static final String CHOSEN = System.getProperty("flotilla.scenarios", "");
 
@@ -57,8 +61,9 @@ class EachFaultTest {
   @RegisterExtension static final TestCluster cluster = CampaignBackup.prepare(cluster(), bucket);
 
   private static TestCluster cluster() {
-    TestCluster nodes = TestCluster.of(3).onNetwork().onDisks(CampaignTest.DISK_BYTES).withClocks();
-    return Night.ON || !CHOSEN.isEmpty() ? nodes.withKafka() : nodes;
+    return Night.ON || !CHOSEN.isEmpty()
+        ? Scenario.cluster(3, CampaignTest.DISK_BYTES)
+        : TestCluster.of(3).onNetwork().onDisks(CampaignTest.DISK_BYTES).withClocks();
   }
 
   @BeforeAll
@@ -75,6 +80,7 @@ class EachFaultTest {
     Set<Scenario> scenarios = EnumSet.complementOf(EnumSet.copyOf(IN_TURN));
     if (!Night.ON) {
       scenarios.removeAll(AT_NIGHT);
+      scenarios.removeAll(LENGTHY);
     }
     if (!CHOSEN.isEmpty()) {
       scenarios.clear();

@@ -3,7 +3,10 @@ package io.flotilla.cluster.campaign;
 import com.google.errorprone.annotations.Immutable;
 import io.flotilla.cluster.harness.BucketAgent.Fault;
 import io.flotilla.cluster.harness.Deployment;
+import io.flotilla.cluster.harness.Feature;
+import io.flotilla.cluster.harness.Link;
 import io.flotilla.cluster.harness.NodeProcess;
+import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.harness.Volumes;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -244,6 +247,80 @@ enum Scenario {
         }
       }),
 
+  /** All nodes are far apart. */
+  DELAY(
+      stage -> {
+        Link far = Link.PERFECT.delayedBy(Duration.ofMillis(30 + stage.random().nextInt(50)));
+        stage.cluster().ids().skip(1).forEach(node -> stage.degrade(node, far));
+        stage.endureAndHeal();
+      }),
+  /**
+   * A leader's packets take from nothing to 0.6 s, so some round trips outlast an election timeout.
+   */
+  JITTER(
+      stage -> {
+        Duration mean = Duration.ofMillis(300);
+        stage.degrade(stage.anyLeader(), Link.PERFECT.delayedBy(mean).withJitter(mean));
+        stage.endureAndHeal();
+      }),
+  /** A leader loses 5 to 30 % of its packets to and from other nodes. */
+  PACKET_LOSS(
+      stage -> {
+        stage.degrade(stage.anyLeader(), Link.PERFECT.losing(5 + stage.random().nextInt(26)));
+        stage.endureAndHeal();
+      }),
+  /** A leader's links to other nodes carry 20 to 70 KB/s. */
+  THIN_LINKS(
+      stage -> {
+        int rate = 20_000 + stage.random().nextInt(50_000);
+        stage.degrade(stage.anyLeader(), Link.PERFECT.limitedTo(rate));
+        stage.endureAndHeal();
+      }),
+  /** A leader's syncs take 0.2 to 1 s. */
+  SLOW_SYNCS(
+      stage -> {
+        int node = stage.anyLeader();
+        Duration delay = Duration.ofMillis(200 + stage.random().nextInt(800));
+        stage.hurt("each sync of node " + node + " takes " + delay.toMillis() + " ms");
+        stage.cluster().syncs(node).delayBy(delay);
+        stage.endureAndHeal();
+      }),
+  /** A leader's syncs hang, and then complete. */
+  HUNG_SYNCS(
+      stage -> {
+        int node = stage.anyLeader();
+        stage.hurt("the syncs of node " + node + " hang");
+        stage.cluster().syncs(node).hang();
+        stage.endureAndHeal();
+      }),
+  /** A leader's syncs hang until its power is cut, so they never complete. */
+  HUNG_SYNCS_AND_POWER_LOSS(
+      stage -> {
+        int node = stage.anyLeader();
+        stage.hurt("the syncs of node " + node + " hang");
+        stage.cluster().syncs(node).hang();
+        stage.last(stage.about(5, 15));
+        stage.losePower(List.of(node));
+        stage.cluster().syncs(node).heal();
+        stage.start(node);
+        stage.calm();
+      }),
+  /** All writes of a leader hang. */
+  FROZEN_DISK(
+      stage -> {
+        int node = stage.anyLeader();
+        stage.hurt("freeze the disk of node " + node);
+        stage.cluster().disk(node).freeze();
+        stage.endureAndHeal();
+      }),
+
+  /** A node misses more than the logs keep, and copies it. The next four disturb that copy. */
+  LONG_OUTAGE(stage -> Outage.play(stage, outage -> {})),
+  COPY_RECEIVER_KILLED(stage -> Outage.play(stage, Outage::killReceiver)),
+  COPY_POWER_LOSS(stage -> Outage.play(stage, Outage::cutPowerOfReceiver)),
+  COPY_SOURCE_KILLED(stage -> Outage.play(stage, Outage::killSource)),
+  COPY_LEADER_CHANGED(stage -> Outage.play(stage, Outage::changeLeader)),
+
   /** A clock is off by hours or days, and a disk is very slow. */
   CLOCKS_AND_SLOW_DISK(
       stage -> {
@@ -272,6 +349,17 @@ enum Scenario {
 
   Scenario(Round round) {
     this.round = round;
+  }
+
+  /** A cluster, not yet started, on which every scenario can run. */
+  static TestCluster cluster(int nodes, long diskBytes) {
+    return TestCluster.of(nodes)
+        .onNetwork()
+        .onDisks(diskBytes)
+        .withClocks()
+        .withKafka()
+        .with(Feature.SLOW_SYNCS)
+        .with(Outage.SETTINGS);
   }
 
   void round(Stage stage) {

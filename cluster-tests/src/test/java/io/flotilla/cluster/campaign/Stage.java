@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.BucketAgent.Fault;
+import io.flotilla.cluster.harness.Link;
 import io.flotilla.cluster.harness.Night;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.TestBucket;
@@ -69,6 +70,14 @@ final class Stage {
 
   TestCluster cluster() {
     return cluster;
+  }
+
+  String topic() {
+    return topic;
+  }
+
+  int publishLarge(int bytes) {
+    return load.publishLarge(bytes);
   }
 
   int faults() {
@@ -226,9 +235,14 @@ final class Stage {
     return copy;
   }
 
-  void start(int node) {
+  /** Starts a node, and returns at once. */
+  void launch(int node) {
     load.fault("start node " + node);
     cluster.start(node);
+  }
+
+  void start(int node) {
+    launch(node);
     cluster.awaitReady();
   }
 
@@ -245,6 +259,27 @@ final class Stage {
     cluster.resume(node);
     load.fault("resume node " + node);
     cluster.awaitReady();
+  }
+
+  /** The leader of a partition or of the metadata. */
+  int anyLeader() {
+    return random.nextBoolean() ? leader() : cluster.awaitMetadataLeader();
+  }
+
+  void degrade(int node, Link link) {
+    hurt("the links of node " + node + ": " + link);
+    cluster.network().degrade(node, link);
+  }
+
+  /** Lets a slow disk or link last until the cluster may have reacted. Clients must go on. */
+  void endureAndHeal() {
+    last(about(15, 20));
+    try {
+      awaitProgress();
+    } finally {
+      heal();
+    }
+    calm();
   }
 
   void heal() {

@@ -80,6 +80,7 @@ public final class NodeNetwork implements AutoCloseable {
     up = true;
     String bridge = name(0);
     String mask = ipv6 ? "/64 nodad" : "/24";
+    String all = String.join(",", IntStream.rangeClosed(1, nodes).mapToObj(this::address).toList());
     List<String> steps = new ArrayList<>();
     steps.add("ip netns add " + bridge);
     steps.add("ip -n " + bridge + " link add br0 type bridge");
@@ -98,7 +99,8 @@ public final class NodeNetwork implements AutoCloseable {
       steps.add("ip -n " + inside + " addr add " + address(node) + mask + " dev eth0");
       steps.add("ip -n " + inside + " link set eth0 up");
       steps.add("ip -n " + inside + " link set lo up");
-      steps.add(iptables(node) + "-t mangle -A INPUT ! -i lo ! -s " + address(OUTSIDE));
+      // Rule N counts what node N sends.
+      steps.add(iptables(node) + "-t mangle -A INPUT -s " + all);
     }
     try {
       require(String.join(" && ", steps));
@@ -168,7 +170,12 @@ public final class NodeNetwork implements AutoCloseable {
 
   /** All that other nodes have sent to this one, with IP headers, even if a cut then dropped it. */
   public long bytesReceived(int node) {
-    Script.Result rule = sh(iptables(node) + "-t mangle -nvx -L INPUT 1 2>/dev/null");
+    return others(node).stream().mapToLong(other -> bytesSent(other, node)).sum();
+  }
+
+  /** One node's part of another's {@link #bytesReceived}. */
+  public long bytesSent(int from, int to) {
+    Script.Result rule = sh(iptables(to) + "-t mangle -nvx -L INPUT " + from + " 2>/dev/null");
     return Long.parseLong(rule.lastLine().trim().split(" +", -1)[1]);
   }
 

@@ -39,6 +39,7 @@ class SlowFaultsTest {
       assertThat(ping(network, 1, "-c 300 -i 0.002 -s 972")).hasSizeBetween(160, 260);
       assertThat(network.bytesReceived(2)).isBetween(160_000L, 260_000L);
       assertThat(network.bytesReceived(3)).isZero();
+      assertThat(network.bytesSent(3, 2)).isZero();
     }
   }
 

@@ -106,6 +106,11 @@ public final class FullLoad implements AutoCloseable {
     requireWell();
   }
 
+  /** See {@link Workload#publishLarge}. */
+  public int publishLarge(int bytes) {
+    return workload.publishLarge(bytes);
+  }
+
   /** Kafka's clients, if they take part. */
   public Optional<KafkaWorkload> kafka() {
     return kafka;

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
@@ -23,6 +24,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +36,8 @@ import org.jspecify.annotations.Nullable;
 public final class Workload implements AutoCloseable {
   private static final int KEYS_PER_WRITER = 20;
   private static final int EVENTS_PER_TICK = 5;
+  private static final int LARGE_WRITER = 9;
+  private static final int LARGE_BYTES = 32 << 10;
   private static final Duration TICK = Duration.ofMillis(10);
 
   /**
@@ -56,6 +60,7 @@ public final class Workload implements AutoCloseable {
   private final ScheduledExecutorService pace;
   private final List<Future<?>> ticking = new ArrayList<>();
   private final LiveReader reader;
+  private @Nullable Writer large;
 
   private Workload(String servers, String topic, int writerCount, long seed) {
     System.out.printf("workload on %s: writers=%d seed=%d%n", topic, writerCount, seed);
@@ -107,6 +112,23 @@ public final class Workload implements AutoCloseable {
     } catch (AssertionError late) {
       throw new AssertionError(late.getMessage() + "; of " + this + ", " + lastFailure, late);
     }
+  }
+
+  /**
+   * Adds at least so many bytes that cannot be compressed, always to the same partition. Returns
+   * its number when all are acknowledged.
+   */
+  int publishLarge(int bytes) {
+    if (large == null) {
+      large = new Writer(LARGE_WRITER, clients.get(0).producer());
+    }
+    List<CompletableFuture<Position>> responses = new ArrayList<>();
+    for (int sent = 0; sent < bytes; sent += LARGE_BYTES) {
+      byte[] padding = new byte[LARGE_BYTES];
+      random.nextBytes(padding);
+      responses.add(large.publish("large", event -> event.withHeader("padding", padding)));
+    }
+    return responses.stream().map(CompletableFuture::join).toList().get(0).partition();
   }
 
   /** Stops writing, waits for every answer and until the reader has everything acknowledged. */
@@ -187,19 +209,17 @@ public final class Workload implements AutoCloseable {
 
     void tick(int events) {
       for (int i = 0; i < events; i++) {
-        publish();
+        var unused = publish("w" + id + "-k" + random.nextInt(KEYS_PER_WRITER), event -> event);
       }
     }
 
-    private void publish() {
-      String key = "w" + id + "-k" + random.nextInt(KEYS_PER_WRITER);
+    CompletableFuture<Position> publish(String key, UnaryOperator<Event> change) {
       String value = id + "/" + sequence + "/" + key;
       Invocation invocation = history.invoke(id, sequence++, value);
       invoked.incrementAndGet();
-      var unused =
-          producer
-              .publish(topic, Event.of(key, value))
-              .whenComplete((position, failure) -> respond(invocation, position, failure));
+      return producer
+          .publish(topic, change.apply(Event.of(key, value)))
+          .whenComplete((position, failure) -> respond(invocation, position, failure));
     }
 
     private void respond(

@@ -187,6 +187,22 @@ class DegradedNodeTest {
     assertThat(endOn(away)).isGreaterThan(800);
   }
 
+  @Test
+  @Tag("campaign")
+  void aReplicaThatHearsNoLeaderSendsItsReadersThere() {
+    cluster.onNetwork().start().createTopic(QUIET, 1);
+    int leader = cluster.awaitLeader(QUIET, 0);
+    int deaf = leader % 3 + 1;
+    cluster.awaitCaughtUp();
+    Iterator<SubscribeResponse> waiting = subscribe(deaf);
+    assertThat(waiting.next().getEventsList()).isEmpty();
+
+    cluster.network().closePort(deaf, cluster.node(deaf).raftPort());
+
+    awaitEvent(waiting, publish(leader, ByteString.EMPTY));
+    assertThat(endOn(deaf)).isZero();
+  }
+
   private long endOn(int node) {
     var request = DescribeClusterRequest.newBuilder().setIncludeReplicas(true).build();
     return cluster.wire(node).cluster().describeCluster(request).getReplicasList().stream()

@@ -1,6 +1,7 @@
 package io.flotilla.cluster.harness;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,6 +24,9 @@ public final class NodeNetwork implements AutoCloseable {
   private static final AtomicInteger COUNT = new AtomicInteger();
   private static final int OUTSIDE = 254;
   private static final int SECOND_OCTET_FIRST = 100;
+
+  /** The processes of {@link #fence}. Their input must stay open. */
+  private static final Map<String, Process> FENCES = new ConcurrentHashMap<>();
 
   private final int nodes;
   private final String tag;
@@ -78,6 +82,7 @@ public final class NodeNetwork implements AutoCloseable {
 
   private synchronized void open() {
     up = true;
+    FENCES.computeIfAbsent(address(0) + (ipv6 ? "/64" : "/24"), NodeNetwork::fence);
     String bridge = name(0);
     String mask = ipv6 ? "/64 nodad" : "/24";
     String all = String.join(",", IntStream.rangeClosed(1, nodes).mapToObj(this::address).toList());
@@ -110,6 +115,20 @@ public final class NodeNetwork implements AutoCloseable {
     }
   }
 
+  /**
+   * Clients may outlive their network, and would then follow the default route to other machines.
+   * So a route of low priority rejects their packets until this JVM ends.
+   */
+  private static Process fence(String subnet) {
+    String script = "trap '' INT TERM; ip route add $0 && cat && ip route del $0";
+    try {
+      return new ProcessBuilder("sh", "-c", script, "unreachable " + subnet + " metric 9999")
+          .start();
+    } catch (IOException e) {
+      throw new AssertionError("no shell could be started", e);
+    }
+  }
+
   /** The address of a node, from the test and from other nodes. IPv6 is in brackets. */
   public String host(int node) {
     return ipv6 ? "[" + address(node) + "]" : address(node);
@@ -127,6 +146,11 @@ public final class NodeNetwork implements AutoCloseable {
   /** What one node sends no longer reaches the other; the way back is open. */
   public void cutOneWay(int from, int to) {
     require(iptables(to) + "-A INPUT -s " + address(from) + " -j DROP");
+  }
+
+  /** No node reaches this port of a node any more. */
+  public void closePort(int node, int port) {
+    require(iptables(node) + "-A INPUT -p tcp --dport " + port + " -j DROP");
   }
 
   /** Two nodes no longer reach each other. */

@@ -114,6 +114,12 @@ public final class NodeProcess {
     return all;
   }
 
+  public int raftPort() {
+    String own =
+        clusterNodes.stream().filter(one -> one.startsWith(id + "@")).findAny().orElseThrow();
+    return Integer.parseInt(own.substring(own.lastIndexOf(':') + 1));
+  }
+
   private String address(int raftPort) {
     return id + "@" + host + ":" + clientPort + ":" + raftPort;
   }

@@ -108,7 +108,8 @@ public final class HealthMonitor implements AutoCloseable {
     probeWaitMs = Math.min(disk.waitMs(), probeWaitMs + TICK.toMillis());
     List<Replica> replicas =
         raft.groups().stream().map(raft::replica).filter(Objects::nonNull).toList();
-    long waitMs = Math.max(probeWaitMs, entryWaitMs(replicas) - ENTRY_MS_MAX);
+    long entryWaitMs = entryWaitMs(replicas);
+    long waitMs = Math.max(probeWaitMs, entryWaitMs - ENTRY_MS_MAX);
     List<NodeReport> current = reports.current();
     Map<Integer, NodeHealth> others = new HashMap<>();
     current.forEach(one -> others.put(one.getHello().getNodeId(), one.getHello().getHealth()));
@@ -117,7 +118,11 @@ public final class HealthMonitor implements AutoCloseable {
       links.values().forEach(LinkProbe::endSecond);
       judge(waitMs, linkMs, current, replicas);
     }
-    NodeHealth.Builder report = health.toBuilder().setDiskWaitMs(waitMs);
+    // Others must see the whole wait. Otherwise the first of several stalled stores seems to hang.
+    NodeHealth.Builder report =
+        health.toBuilder().setDiskWaitMs(Math.max(probeWaitMs, entryWaitMs));
+    report.setLacksLeader(
+        replicas.stream().anyMatch(one -> !one.isLeader() && one.health().hearsNoLeader()));
     replicas.stream()
         .filter(Replica::isQuarantined)
         .forEach(replica -> report.addQuarantinedGroups(replica.group()));
@@ -200,7 +205,10 @@ public final class HealthMonitor implements AutoCloseable {
     if (found.getCondition() != health.getCondition()) {
       CommonPool.EXECUTOR.execute(() -> log(found));
     }
-    NodeHealth.Builder next = found.toBuilder().setDiskMs(diskMs.occasional());
+    NodeHealth.Builder next =
+        found.toBuilder()
+            .setDiskMs(diskMs.occasional())
+            .setMarked(self != null && Objects.equals(self.markedDegraded(), true));
     linkMs.forEach((node, late) -> next.putLinkMs(node, late.occasional()));
     health = next.build();
   }

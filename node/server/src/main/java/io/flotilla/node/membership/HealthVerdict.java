@@ -116,7 +116,7 @@ final class HealthVerdict {
     // One slow link does not say which of its ends is at fault. Nor do nodes that have just hung.
     boolean heard = reports.stream().anyMatch(other -> other.getAgeNanos() < HEARD_NANOS);
     long best = own.linkMs.size() < 2 || !heard ? 0 : Collections.min(own.linkMs);
-    long links = median(others.stream().flatMapToLong(this::linksToThirdNodes));
+    long links = median(others.stream().flatMapToLong(this::bestLinkToThirdNodes));
     if (best > Math.max(LINK_MS_MAX + stallMs, FACTOR * links)) {
       return health(
           Condition.CONDITION_SLOW_LINK,
@@ -134,10 +134,13 @@ final class HealthVerdict {
         && FACTOR * Math.max(health.getDiskWaitMs(), health.getDiskMs()) < overlapMs;
   }
 
-  private LongStream linksToThirdNodes(NodeHealth other) {
+  /** Only the best link counts: the others may lead into this node's zone, and share its fault. */
+  private LongStream bestLinkToThirdNodes(NodeHealth other) {
     return other.getLinkMsMap().entrySet().stream()
         .filter(link -> link.getKey() != nodeId)
-        .mapToLong(Map.Entry::getValue);
+        .mapToLong(Map.Entry::getValue)
+        .min()
+        .stream();
   }
 
   /** The upper median. Without values it is so high that nothing is slow beside it. */

@@ -165,7 +165,8 @@ public final class ReportExchange implements AutoCloseable {
     }
     if (router.metadataLeader() instanceof Route.Here) {
       response.setMetadataLeader(true).addAllReports(reports.current());
-      if (member && hello.getHealth().getConditionValue() > 0) {
+      if (member
+          && (hello.getHealth().getConditionValue() > 0 || hello.getHealth().getLacksLeader())) {
         response.addAllLeaders(router.metadataGroup().leaders());
       }
     }
@@ -274,6 +275,9 @@ public final class ReportExchange implements AutoCloseable {
     Route route = router.metadataLeader();
     int leader = route instanceof Route.There there ? there.leader().nodeId() : 0;
     boolean led = (leaderResponded.getAndSet(false) && leader != 0) || route instanceof Route.Here;
+    if (route instanceof Route.Here && own.getHealth().getLacksLeader()) {
+      router.conditions().learnLeaders(router.metadataGroup().leaders());
+    }
     boolean toAll =
         !led
             || router.image().node(router.nodeId()) == null // Others may not have its address.

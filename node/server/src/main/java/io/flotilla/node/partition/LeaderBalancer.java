@@ -82,7 +82,7 @@ public final class LeaderBalancer implements AutoCloseable {
       Duration hold) {
     this.peerId = raft.peerId();
     this.conditions = raft.conditions();
-    this.eviction = new LeaderEviction(conditions, time);
+    this.eviction = new LeaderEviction(peerId, conditions, time);
     this.partitions = partitions;
     this.image = image;
     this.time = time;
@@ -130,7 +130,7 @@ public final class LeaderBalancer implements AutoCloseable {
       }
       if (group == null
           || !replica.isLeaderReady()
-          || NodeConditions.isSlow(conditions.own())
+          || eviction.hasBegun(replica)
           || group.moves()
           || group.peers().get(0).equals(peerId)) {
         delays.remove(replica.group());

@@ -38,6 +38,7 @@ final class LeaderEviction implements AutoCloseable {
   private record Attempt(
       int number, long term, long resignNanos, long nextNanos, CompletableFuture<?> call) {}
 
+  private final String peerId;
   private final NodeConditions conditions;
   private final Time time;
   private final Map<Long, Attempt> attempts = new HashMap<>();
@@ -46,7 +47,8 @@ final class LeaderEviction implements AutoCloseable {
   private final ExecutorService blocking =
       Executors.newCachedThreadPool(TaskThread.daemons("flotilla-hand-over"));
 
-  LeaderEviction(NodeConditions conditions, Time time) {
+  LeaderEviction(String peerId, NodeConditions conditions, Time time) {
+    this.peerId = peerId;
     this.conditions = conditions;
     this.time = time;
   }
@@ -64,7 +66,15 @@ final class LeaderEviction implements AutoCloseable {
     }
   }
 
-  /** The fittest follower, if it is fitter than this node, and a majority can do without it. */
+  /** Whether this node is slow, and has begun to give up its current term in the group. */
+  boolean hasBegun(Replica replica) {
+    Attempt last = attempts.get(replica.group());
+    return last != null
+        && last.term == replica.status().term()
+        && NodeConditions.isSlow(conditions.own());
+  }
+
+  /** The fittest follower, if it is fitter than this node, and a majority is not slow. */
   private Optional<String> successor(Replica replica) {
     int own = conditions.own().getConditionValue();
     // Any leader is better than a hung one. Behind a bad link, followers lag because of the leader.
@@ -82,10 +92,14 @@ final class LeaderEviction implements AutoCloseable {
             .filter(peer -> replica.health().unfitness(peer) < limit)
             .filter(peer -> mayLag || replica.isCaughtUp(peer))
             .toList();
+    boolean counts = !NodeConditions.isSlow(conditions.own());
     return fit.stream()
         .findFirst()
         .filter(
-            best -> replica.health().unfitness(best) < own && replica.isMajority(fit::contains));
+            best ->
+                replica.health().unfitness(best) < own
+                    && replica.isMajority(
+                        peer -> fit.contains(peer) || (counts && peer.equals(peerId))));
   }
 
   /** An order that differs between groups, so that one node does not get them all. */

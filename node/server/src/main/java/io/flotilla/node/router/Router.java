@@ -20,6 +20,7 @@ import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.RaftGroupLeader;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -154,16 +155,22 @@ public final class Router {
     if (group == null) {
       return new Route.Nowhere(image().nameOf(id) + " is not known here");
     }
-    Route leader = leaderOf(id);
+    Replica replica = raft.replica(group.group());
+    RaftGroupLeader told =
+        replica == null ? null : replica.health().toldLeader(replica.status().term());
+    Route leader =
+        told == null || told.getRecoveries() != group.recoveries()
+            ? leaderOf(id)
+            : there(told.getNodeId(), told.getTerm(), image().nameOf(id));
     if (leader instanceof Route.There) {
       return leader;
     }
-    for (int other : group.nodeIds()) {
-      if (other != nodeId) {
-        return there(other, group.leaderTerm(), image().nameOf(id));
-      }
-    }
-    return new Route.Nowhere("the replica of " + image().nameOf(id) + " is not open yet");
+    return group.nodeIds().stream()
+        .filter(other -> other != nodeId)
+        .min(Comparator.comparingInt(other -> conditions().of(other).getConditionValue()))
+        .map(other -> there(other, group.leaderTerm(), image().nameOf(id)))
+        .orElseGet(
+            () -> new Route.Nowhere("the replica of " + image().nameOf(id) + " is not open yet"));
   }
 
   /** The route to the metadata leader. */

@@ -90,6 +90,16 @@ class HealthVerdictTest {
   }
 
   @Test
+  void aZonesBadUplinkIsFoundAlthoughTheOthersAlsoProbeANeighbourInThatZone() {
+    NodeReport.Builder other = FAST.get(0).toBuilder();
+    other.getHelloBuilder().getHealthBuilder().putLinkMs(4, 900);
+    NodeReport neighbour = others(2, 0, 900, 0).get(0);
+
+    assertThat(judge(links(900L, 900L), List.of(other.build(), other.build(), neighbour)))
+        .isEqualTo(CONDITION_SLOW_LINK);
+  }
+
+  @Test
   void aStarvedProcessBlamesNeitherItsDiskNorItsNetwork() {
     assertThat(judge(new Figures(300, 0, List.of(600L, 600L), 200, false), FAST))
         .isEqualTo(CONDITION_UNSPECIFIED);

@@ -62,11 +62,13 @@ public final class NodeConditions {
     return switch (own.getCondition()) {
       case CONDITION_UNSPECIFIED -> false;
       case CONDITION_MARKED, CONDITION_HUNG_DISK -> true;
-      default -> 3 * slow <= nodes;
+      default -> own.getMarked() || 3 * slow <= nodes;
     };
   }
 
-  /** Takes the leaders that the metadata leader tells a degraded node. */
+  /**
+   * Takes the leaders that the metadata leader tells a node that is degraded, or lacks a leader.
+   */
   public void learnLeaders(List<RaftGroupLeader> told) {
     if (!told.isEmpty()) {
       leaders = Maps.uniqueIndex(told, RaftGroupLeader::getRaftGroup);
@@ -79,7 +81,11 @@ public final class NodeConditions {
    * it. A replica cannot learn that itself while its disk hangs, since it must first save the term.
    */
   public @Nullable RaftGroupLeader toldLeader(long group, long term) {
-    RaftGroupLeader told = isDegraded() ? leaders.get(group) : null;
+    return isDegraded() ? otherLeader(group, term) : null;
+  }
+
+  @Nullable RaftGroupLeader otherLeader(long group, long term) {
+    RaftGroupLeader told = leaders.get(group);
     return told != null
             && told.getNodeId() != nodeId
             && told.getTerm() >= term

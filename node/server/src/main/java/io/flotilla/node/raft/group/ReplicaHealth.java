@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a replica is too stale for readers, and records that it has resigned as the
@@ -33,6 +34,7 @@ public final class ReplicaHealth {
   /** The index that this replica must have applied. The entry at 0 only lists the members. */
   private volatile long dueIndex;
 
+  private volatile long heardNanos;
   private volatile long resignedTerm = -1;
   private volatile long abstainsUntilNanos;
 
@@ -41,11 +43,13 @@ public final class ReplicaHealth {
     this.conditions = conditions;
     this.time = time;
     this.abstainsUntilNanos = time.nanos();
+    this.heardNanos = time.nanos();
   }
 
   /** Records a leader's commit index. After a time without contact, it may be of any age. */
   public synchronized void leaderCommitted(long index) {
     long now = time.nanos();
+    heardNanos = now;
     while (!recent.isEmpty() && now - recent.getFirst().nanos >= LAG_NANOS_MAX) {
       require(recent.removeFirst().index);
     }
@@ -57,27 +61,43 @@ public final class ReplicaHealth {
     }
   }
 
-  /** Makes this replica stale until it has applied the entry. */
+  /** Records that a leader has the entry. This replica is stale until it has applied it. */
   public synchronized void require(long index) { // one writer at a time
     dueIndex = Math.max(dueIndex, index);
+    heardNanos = time.nanos();
+  }
+
+  /** Whether no leader has called for so long that this replica may lag without knowing it. */
+  public boolean hearsNoLeader() {
+    return time.nanos() - heardNanos > LAG_NANOS_MAX;
+  }
+
+  /** The leader that the metadata leader names, if this replica cannot know it itself. */
+  public @Nullable RaftGroupLeader toldLeader(long term) {
+    return conditions.own().getLacksLeader() && hearsNoLeader()
+        ? conditions.otherLeader(group, term)
+        : conditions.toldLeader(group, term);
   }
 
   /** Whether this replica lags or its disk is slow, and a leader elsewhere can serve instead. */
   public boolean isStale(long applied, Supplier<RaftGroupStatus> state) {
     int own = conditions.own().getConditionValue();
     boolean lags = Math.max(0, applied) < dueIndex;
-    if (!lags && own < Condition.CONDITION_SLOW_DISK_VALUE) {
+    boolean cutOff = conditions.own().getLacksLeader() && hearsNoLeader();
+    if (!lags && !cutOff && own < Condition.CONDITION_SLOW_DISK_VALUE) {
       return false;
     }
     RaftGroupStatus status = state.get();
-    RaftGroupLeader told = conditions.toldLeader(group, status.term());
+    RaftGroupLeader told = toldLeader(status.term());
     if (told == null
         && (status.role() == RaftGroupStatus.Role.LEADER || status.leaderPeer().isEmpty())) {
-      return false;
+      return lags
+          && status.role() != RaftGroupStatus.Role.LEADER
+          && !hearsNoLeader(); // An election.
     }
     int leader = told == null ? NodeIdentity.nodeIdOf(status.leaderPeer()) : told.getNodeId();
     return conditions.of(leader).getConditionValue()
-        < (lags ? Condition.CONDITION_SILENT_VALUE : own);
+        < (lags || (cutOff && told != null) ? Condition.CONDITION_SILENT_VALUE : own);
   }
 
   /** Ends this replica's leadership of a term, and keeps it out of elections for a time. */

@@ -82,6 +82,31 @@ class ReplicaHealthTest {
   }
 
   @Test
+  void aFollowerThatIsCutOffLeavesReadersToALeaderThatStillReports() {
+    nodes.update(
+        NodeHealth.newBuilder().setLacksLeader(true).build(),
+        Map.of(2, NodeHealth.getDefaultInstance()));
+    replica.leaderCommitted(10);
+    leader = "";
+    assertThat(isStaleAt(9)).as("it lags during an election").isTrue();
+    seconds = 6;
+    assertThat(isStaleAt(9)).as("nobody leads").isFalse();
+
+    nodes.learnLeaders(
+        List.of(RaftGroupLeader.newBuilder().setRaftGroup(1_000).setNodeId(2).setTerm(4).build()));
+    assertThat(isStaleAt(10)).isTrue();
+    nodes.update(nodes.own(), Map.of());
+    assertThat(isStaleAt(10)).isFalse();
+  }
+
+  @Test
+  void aMarkedNodeYieldsHoweverManyAreSlow() {
+    reports(CONDITION_SLOW_DISK, CONDITION_SLOW_LINK);
+    nodes.update(nodes.own().toBuilder().setMarked(true).build(), Map.of(2, nodes.of(2)));
+    assertThat(nodes.mustYield(3)).isTrue();
+  }
+
+  @Test
   void ifOverAThirdAreSlowOnlyAHungNodeYields() {
     reports(CONDITION_SLOW_DISK, CONDITION_SLOW_LINK);
     assertThat(nodes.mustYield(6)).isTrue();

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,7 +26,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Deletes the damaged data that a start has moved aside, if the rebuilt replicas need its space. It
  * stays while a Raft group of this node has no healthy majority on other nodes, because it may then
- * hold the last copy of events. Runs on its own thread, while there is such data.
+ * hold the last copy of events. For the same reason only an operator deletes it after a forced
+ * recovery. Runs on its own thread, while there is such data.
  */
 public final class DamagedData implements AutoCloseable {
 
@@ -82,7 +84,12 @@ public final class DamagedData implements AutoCloseable {
   void check(
       Set<Long> groups, DescribeRaftGroupsResponse own, List<DescribeRaftGroupsResponse> others) {
     List<Long> unsafe =
-        groups.stream().filter(group -> !isHealthy(group, copies(group, others))).sorted().toList();
+        Stream.concat(
+                groups.stream().filter(group -> !isHealthy(group, copies(group, others))),
+                recovered(others))
+            .distinct()
+            .sorted()
+            .toList();
     long missing =
         groups.stream()
             .mapToLong(group -> Math.max(0, bytes(group, others) - bytes(group, List.of(own))))
@@ -100,10 +107,23 @@ public final class DamagedData implements AutoCloseable {
     } else if (!unsafe.equals(reported)) {
       reported = unsafe;
       LOG.warn(
-          "the space of {} is needed; waiting for healthy majorities on other nodes raftGroups={}",
+          "the space of {} is needed, but it may hold the last copy of events: other nodes have no"
+              + " healthy majority, or were recovered by force raftGroups={}",
           folder,
           unsafe);
     }
+  }
+
+  /** The groups in the folder that have been recovered from another replica since. */
+  private Stream<Long> recovered(List<DescribeRaftGroupsResponse> others) {
+    return others.stream()
+        .flatMap(node -> node.getCopiesList().stream())
+        .filter(
+            copy ->
+                IntStream.range(0, copy.getRecoveries())
+                    .mapToObj(earlier -> RaftGroupFolders.folderName(copy.getRaftGroup(), earlier))
+                    .anyMatch(name -> Files.exists(folder.resolve(name))))
+        .map(RaftGroupCopy::getRaftGroup);
   }
 
   private boolean fits(long bytes) {

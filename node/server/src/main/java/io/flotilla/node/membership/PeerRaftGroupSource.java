@@ -71,6 +71,7 @@ public final class PeerRaftGroupSource implements RebuildSource {
         sink.started(
             start.getToken(),
             new Applied(start.getTerm(), start.getIndex()),
+            start.getMembers(),
             start.hasPlan() ? start.getPlan() : null);
       }
       case ROWS -> {

@@ -66,7 +66,7 @@ final class HostedRaftGroups {
     }
     if (raft.replica(group.group()) != null) {
       raft.copies().reopen(group.group()); // Does nothing if it is open.
-      raft.rebuildIfDue(group.group(), group.peers());
+
       if (!founder || !raft.hasNoConfiguration(group.group())) {
         return;
       }

@@ -8,6 +8,7 @@ import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.LogListener;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.metrics.TrafficMeters;
@@ -280,7 +281,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
   private void reconcileAll() {
     if (!closed) {
       raft.copies().reopen(RaftGroupIds.METADATA); // Does nothing if it is open.
-      raft.rebuildIfDue(RaftGroupIds.METADATA, raft.members().of(RaftGroupIds.METADATA));
+      rebuildIfDue(RaftGroupIds.METADATA, raft.members().of(RaftGroupIds.METADATA));
     }
     exports.endIfDiskFills();
     before = MetadataImage.EMPTY;
@@ -344,9 +345,17 @@ public final class PartitionSet implements LogListener, AutoCloseable {
       return;
     }
     hosted.open(group);
+    rebuildIfDue(group.group(), group.peers());
     Replica replica = raft.replica(group.group());
     if (replica != null && !group.partitions().isEmpty()) {
       openPartitions(group, replica, image);
+    }
+  }
+
+  /** A node of version 0.1 does not send the members, which a leader's request would bring. */
+  private void rebuildIfDue(long group, List<String> members) {
+    if (wanted.get().featureLevel() >= MetadataLimits.EVENT_COPY_LEVEL) {
+      raft.rebuildIfDue(group, members);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.flotilla.node.partition;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.log.EventCopy;
 import io.flotilla.node.core.metadata.MetadataImage;
@@ -175,6 +176,11 @@ public final class RaftGroupExports implements AutoCloseable {
         end(one.export);
       }
     }
+  }
+
+  /** The configuration entry of the export's group, which is at least as new as its rows. */
+  public ByteString members(RaftGroupExport export) {
+    return raft.appliedMembers(export.group());
   }
 
   /** Keeps an export open after its stream broke, so that another stream can resume it. */

@@ -1,5 +1,6 @@
 package io.flotilla.node.raft;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
@@ -70,6 +71,7 @@ public final class RaftHost implements AutoCloseable {
   private final Map<Long, Replica> replicas = new ConcurrentHashMap<>();
   private final Map<Long, StateMachineAdapter> adapters = new ConcurrentHashMap<>();
   private final Store store;
+  private final Path groups;
   private final RaftListener listener;
   private final RaftMembership members;
   private final DurableIndexWriter durableIndexes;
@@ -119,7 +121,7 @@ public final class RaftHost implements AutoCloseable {
     this.properties = RatisSettings.of(config, dir.toFile());
     this.lifecycle =
         new RaftGroupLifecycle(this::server, clientId, ids, closedGroups, replicas::get);
-    Path groups = RatisSettings.groups(dir.toFile()).toPath();
+    this.groups = RatisSettings.groups(dir.toFile()).toPath();
     this.rebuildSwitch = new RebuildSwitch(store, groups, lifecycle, listener);
     this.rebuilds = new Rebuilds(config, store, rebuildSwitch, listener, this::isQuarantined);
     this.logPurge = new LogPurge(config, listener, replicas.values(), rebuildSwitch);
@@ -339,6 +341,11 @@ public final class RaftHost implements AutoCloseable {
   private boolean isQuarantined(long group) {
     Replica replica = replicas.get(group);
     return replica != null && replica.isQuarantined();
+  }
+
+  /** The group's last applied configuration entry, for a replica that is rebuilt. Reads a file. */
+  public ByteString appliedMembers(long group) {
+    return RaftLogFiles.members(groups, group);
   }
 
   /** Knows which replicas are being rebuilt. */

@@ -2,6 +2,7 @@ package io.flotilla.node.raft;
 
 import static io.flotilla.node.model.FlotillaException.corrupt;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.Staging;
 import io.flotilla.node.core.log.EventCopy;
@@ -65,6 +66,7 @@ final class Rebuild implements RebuildSource.Sink {
   private long token;
   private Applied at = Applied.NONE;
   private RaftGroupTotals totals = RaftGroupTotals.NONE;
+  private ByteString members = ByteString.EMPTY;
   private boolean ended;
   private long copiedBytes;
 
@@ -177,7 +179,8 @@ final class Rebuild implements RebuildSource.Sink {
   }
 
   @Override
-  public void started(long newToken, Applied newAt, @Nullable CopyPlan plan) {
+  public void started(
+      long newToken, Applied newAt, ByteString newMembers, @Nullable CopyPlan plan) {
     if (newAt.index() < minIndex) {
       throw new RebuildSourceException(
           "the peer applied " + newAt + ", but the rebuild needs index " + minIndex);
@@ -197,6 +200,7 @@ final class Rebuild implements RebuildSource.Sink {
     }
     token = newToken;
     at = newAt;
+    members = newMembers;
     allRows = plan == null || caughtUp;
   }
 
@@ -256,6 +260,11 @@ final class Rebuild implements RebuildSource.Sink {
     }
     ended = true;
     caughtUp = !more;
+  }
+
+  /** The group's configuration entry that came with the rows. */
+  ByteString members() {
+    return members;
   }
 
   /** The amount copied and the rate, for log messages. */

@@ -5,8 +5,10 @@ import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftListener;
 import io.flotilla.node.store.Store;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,9 +30,6 @@ final class RebuildSpace implements Rebuild.Space {
   /** For what is written between two readings of the free space. */
   private static final long MARGIN_BYTES = 16 << 20;
 
-  /** After so many attempts, about a minute, waiting for reclaimed space has not helped. */
-  private static final int WAITS_MAX = 10;
-
   /** The rebuild must wait for disk space. */
   static final class Lacking extends RuntimeException {
     Lacking(long needed, long spare) {
@@ -46,8 +45,11 @@ final class RebuildSpace implements Rebuild.Space {
   private final RaftListener listener;
   private final Set<RebuildSpace> admitted;
   private final LongAdder copiedBytes;
+  private final Duration patience;
   private volatile long bytesLeft = -1;
-  private int waits;
+
+  /** Since when the copy has not fitted, over all attempts; null while it fits. */
+  private @Nullable Long lacksSinceNanos;
 
   /** Nobody knows the size of the rows beside the events, until an attempt has failed on them. */
   private long otherBytes;
@@ -58,6 +60,8 @@ final class RebuildSpace implements Rebuild.Space {
   /**
    * @param admitted the running rebuilds of this node; guarded by itself
    * @param copiedBytes counts the bytes of all rebuilds
+   * @param patience how long to wait before each kind of deletion. Meanwhile space is reclaimed,
+   *     and the peers flush their stores, so that no crash sets them back behind this replica
    */
   RebuildSpace(
       long group,
@@ -65,7 +69,9 @@ final class RebuildSpace implements Rebuild.Space {
       EventCopy events,
       RaftListener listener,
       Set<RebuildSpace> admitted,
-      LongAdder copiedBytes) {
+      LongAdder copiedBytes,
+      Duration patience) {
+    this.patience = patience;
     this.copiedBytes = copiedBytes;
     this.group = group;
     this.store = store;
@@ -76,7 +82,7 @@ final class RebuildSpace implements Rebuild.Space {
 
   /** Learns from the failed attempt before this one. Throws if this one would fail likewise. */
   void follow(RebuildSpace before) {
-    waits = before.waits;
+    lacksSinceNanos = before.lacksSinceNanos;
     otherBytes = before.otherBytes;
     if (!events.hasProgress() && otherBytes > Math.max(0, spare())) {
       throw new Lacking(otherBytes, spare());
@@ -107,9 +113,18 @@ final class RebuildSpace implements Rebuild.Space {
 
   private void makeRoom(long bytes) {
     long lacking = bytes - spare() - listener.disk().keptLogBytes();
-    waits = lacking > 0 && bytes > ALWAYS_BYTES ? waits + 1 : 0;
-    boolean copiedAgain = waits > WAITS_MAX && lacking <= events.obsoleteBytes(true);
-    if (waits > 0 && !events.isOffline() && lacking <= events.obsoleteBytes(copiedAgain)) {
+    if (lacking <= 0 || bytes <= ALWAYS_BYTES) {
+      lacksSinceNanos = null;
+      return;
+    }
+    if (lacksSinceNanos == null) {
+      lacksSinceNanos = System.nanoTime();
+    }
+    long waited = System.nanoTime() - lacksSinceNanos;
+    boolean copiedAgain = waited >= 2 * patience.toNanos() && lacking <= events.obsoleteBytes(true);
+    if (waited >= patience.toNanos()
+        && !events.isOffline()
+        && lacking <= events.obsoleteBytes(copiedAgain)) {
       LOG.warn("deleting outdated events to make room for a rebuild raftGroup={}", group);
       events.goOffline();
       listener.rebuilding(group); // Closes its partitions, which then stay closed.

@@ -1,5 +1,6 @@
 package io.flotilla.node.raft;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.Staging;
 import io.flotilla.node.core.log.EventCopy;
@@ -16,6 +17,7 @@ import java.nio.file.Path;
  * same way as after a crash.
  *
  * <ol>
+ *   <li>The peer's list of members is saved, since the skipped entries may have changed it.
  *   <li>One write stores the rows, their applied index, and a marker to discard the log.
  *   <li>The log's files are deleted, since all its entries are older than the rows.
  *   <li>One write removes the marker. Only then may the group be opened.
@@ -74,13 +76,17 @@ final class RebuildSwitch {
    * closed unnoticed.
    */
   synchronized void run(
-      long group, Applied at, Staging staging, EventCopy events) { // excludes removals too
+      long group,
+      Applied at,
+      ByteString members,
+      Staging staging,
+      EventCopy events) { // excludes removals too
     events.requireRunning();
     divisions.follow(group);
     divisions.check(group, at);
     listener.rebuilding(group);
     try {
-      switchTo(group, at, staging, events);
+      switchTo(group, at, members, staging, events);
     } catch (EventCopy.Discarded e) {
       throw e;
     } catch (RuntimeException e) {
@@ -91,13 +97,17 @@ final class RebuildSwitch {
     }
   }
 
-  private void switchTo(long group, Applied at, Staging staging, EventCopy events) {
+  private void switchTo(
+      long group, Applied at, ByteString members, Staging staging, EventCopy events) {
     Closed closed = divisions.close(group);
     if (!events.isRunning()) { // Only now is it certain that no entry is applied meanwhile.
       closed.reopen().run();
       throw new EventCopy.Discarded();
     }
     boolean discard = closed.logEnd() <= at.index();
+    if (discard) {
+      RaftLogFiles.adoptMembers(groups, group, members);
+    }
     try (WriteBatch batch = store.newBatch()) {
       staging.moveIn(batch);
       AppliedRow.put(batch, group, at, discard);

@@ -64,6 +64,7 @@ public final class Rebuilds implements AutoCloseable {
   private final Store store;
   private final RaftListener listener;
   private final LongPredicate quarantined;
+  private final Duration patience;
   private final RebuildSwitch rebuildSwitch;
   private final CountDownLatch closed = new CountDownLatch(1);
   private final ByteRateLimiter pace;
@@ -88,6 +89,7 @@ public final class Rebuilds implements AutoCloseable {
       LongPredicate quarantined) {
     this.listener = listener;
     this.quarantined = quarantined;
+    this.patience = config.checkpointInterval().multipliedBy(2);
     this.store = store;
     this.rebuildSwitch = rebuildSwitch;
     this.pace = new ByteRateLimiter(config.rebuildBytesPerSecond(), closed);
@@ -172,7 +174,8 @@ public final class Rebuilds implements AutoCloseable {
           new IllegalStateException(
               "Raft group " + group + " cannot be rebuilt: no source replica is available"));
     }
-    RebuildSpace space = new RebuildSpace(group, store, events, listener, admitted, copiedBytes);
+    RebuildSpace space =
+        new RebuildSpace(group, store, events, listener, admitted, copiedBytes, patience);
     Attempt attempt =
         new Attempt(
             group,
@@ -282,7 +285,7 @@ public final class Rebuilds implements AutoCloseable {
     boolean switched = false;
     try {
       Applied at = pull(rebuild, from, attempt.peers);
-      rebuildSwitch.run(group, at, staging, events);
+      rebuildSwitch.run(group, at, rebuild.members(), staging, events);
       switched = true;
       LOG.info("rebuild is complete {}", rebuild.progress());
       return at;

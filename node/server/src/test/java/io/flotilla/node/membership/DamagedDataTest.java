@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.disk.DiskLevel;
 import io.flotilla.node.disk.DiskStatus;
+import io.flotilla.node.raft.disk.RaftGroupFolders;
 import io.flotilla.proto.internal.v1.DescribeRaftGroupsResponse;
 import io.flotilla.proto.internal.v1.PartitionCopy;
 import io.flotilla.proto.internal.v1.RaftGroupCopy;
@@ -34,6 +35,12 @@ class DamagedDataTest {
     assertThat(stays(0, copy().setLastIndex(10))).isTrue();
     assertThat(stays(0, copy().setStopped(true))).isTrue();
     assertThat(stays(0, copy().setDamaged(true))).isTrue();
+  }
+
+  @Test
+  void itStaysAfterAForcedRecovery() throws IOException {
+    Files.createDirectories(dir.resolve("damaged").resolve(RaftGroupFolders.folderName(GROUP)));
+    assertThat(stays(0, copy().setRecoveries(1))).isTrue();
   }
 
   private boolean stays(long free, RaftGroupCopy.Builder second) throws IOException {

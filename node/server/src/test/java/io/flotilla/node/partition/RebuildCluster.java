@@ -265,7 +265,8 @@ final class RebuildCluster implements AutoCloseable {
       throw new RebuildSource.RebuildSourceException("refused", e);
     }
     try {
-      sink.started(export.token(), export.at(), export.plan());
+      sink.started(
+          export.token(), export.at(), node.partitions.exports().members(export), export.plan());
       RaftGroupChunk chunk = export.next(export.reader(), CHUNK_BYTES);
       while (chunk != null) {
         chunksSent.incrementAndGet();

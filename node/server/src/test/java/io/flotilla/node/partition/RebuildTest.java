@@ -365,10 +365,23 @@ class RebuildTest {
       cluster.append(1);
     }
 
+    int third = cluster.follower(GROUP);
+    RebuildCluster.Node leader = cluster.leader(GROUP);
+    Objects.requireNonNull(leader.raft.replica(GROUP))
+        .transferLeadership(RebuildCluster.peer(third))
+        .join();
+    cluster.append(1);
+    long members = cluster.leader(GROUP).raft.members().index(GROUP);
+
     cluster.full = away;
     cluster.start(away);
 
     assertEqual();
+    // Each leader writes a configuration entry, which the rebuild has skipped.
+    await()
+        .atMost(SOON)
+        .ignoreExceptions()
+        .until(() -> cluster.node(away).raft.members().index(GROUP) >= members);
     assertThat(cluster.chunksSent.get()).isPositive();
   }
 

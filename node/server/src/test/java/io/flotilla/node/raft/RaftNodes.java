@@ -224,7 +224,7 @@ public final class RaftNodes implements AutoCloseable {
       block.add(key, 0, Objects.requireNonNull(view.get(Table.METADATA, key)));
       RaftGroupChunk chunk =
           RaftGroupChunk.of(1, Table.METADATA.name(), 0, ByteString.copyFrom(block.toBytes()));
-      sink.started(1, AppliedRow.of(view, GROUP), null);
+      sink.started(1, AppliedRow.of(view, GROUP), ByteString.EMPTY, null);
       sink.chunk(chunk);
       RowBlock terms = new RowBlock();
       try (View.Cursor rows =

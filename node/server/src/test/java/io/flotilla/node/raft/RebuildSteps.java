@@ -1,5 +1,6 @@
 package io.flotilla.node.raft;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.Staging;
 import io.flotilla.node.core.log.EventCopy;
@@ -13,6 +14,7 @@ import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.task.ByteRateLimiter;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -49,7 +51,13 @@ public final class RebuildSteps {
     ByteRateLimiter pace = new ByteRateLimiter(0, new CountDownLatch(1));
     var space =
         new RebuildSpace(
-            group, store, events, new WithDisk(disk), new HashSet<>(), new LongAdder());
+            group,
+            store,
+            events,
+            new WithDisk(disk),
+            new HashSet<>(),
+            new LongAdder(),
+            Duration.ZERO);
     return new Rebuild(group, minIndex, store, staging, events, space, pace)
         .pull(source, List.of("peer"));
   }
@@ -68,7 +76,7 @@ public final class RebuildSteps {
       long logEnd,
       Runnable reopen) {
     new RebuildSwitch(store, NO_FOLDER, new OneRaftGroup(logEnd, reopen), RaftConfigs.QUIET)
-        .run(group, at, staging, events);
+        .run(group, at, ByteString.EMPTY, staging, events);
   }
 
   private record WithDisk(Supplier<DiskStatus> status) implements RaftListener {

@@ -138,7 +138,7 @@ class RebuildSwitchTest {
 
   @Test
   void aLogThatIsOlderThanTheRowsIsGoneBeforeTheGroupOpens() {
-    rebuildSwitch(store).run(GROUP, AT, new OneRow(false), copy);
+    rebuildSwitch(store).run(GROUP, AT, ByteString.EMPTY, new OneRow(false), copy);
 
     assertThat(heard).containsExactly("rebuilding", "closed", "opened on [raft-meta]", "rebuilt");
     MemoryStore after = store.crash();
@@ -150,7 +150,7 @@ class RebuildSwitchTest {
   @Test
   void aLogThatReachesBeyondTheRowsIsKeptBecauseTheLeaderMayCountOnIt() {
     logEnd = 51;
-    rebuildSwitch(store).run(GROUP, AT, new OneRow(false), copy);
+    rebuildSwitch(store).run(GROUP, AT, ByteString.EMPTY, new OneRow(false), copy);
 
     assertThat(names()).contains("log_0-10", "log_11-15", "log_inprogress_16");
     assertThat(AppliedRow.discardsLog(store, GROUP)).isFalse();
@@ -175,12 +175,14 @@ class RebuildSwitchTest {
   @Test
   void aReplicaThatLeadsIsLeftAloneAndAFaultInTheMiddleEndsTheProcess() {
     leads = true;
-    assertThatThrownBy(() -> rebuildSwitch(store).run(GROUP, AT, new OneRow(false), copy))
+    assertThatThrownBy(
+            () -> rebuildSwitch(store).run(GROUP, AT, ByteString.EMPTY, new OneRow(false), copy))
         .isInstanceOf(RebuildSource.RebuildSourceException.class);
     assertThat(heard).isEmpty();
 
     leads = false;
-    assertThatThrownBy(() -> rebuildSwitch(store).run(GROUP, AT, new OneRow(true), copy))
+    assertThatThrownBy(
+            () -> rebuildSwitch(store).run(GROUP, AT, ByteString.EMPTY, new OneRow(true), copy))
         .hasMessage("broken");
     assertThat(heard).containsExactly("rebuilding", "closed", "fatal", "rebuilt");
     assertThat(store.get(Table.METADATA, KEY)).containsExactly(1);

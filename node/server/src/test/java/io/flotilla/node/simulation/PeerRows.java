@@ -1,5 +1,6 @@
 package io.flotilla.node.simulation;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.RaftGroupChunk;
 import io.flotilla.node.model.RaftGroupTotals;
@@ -46,7 +47,7 @@ final class PeerRows implements RebuildSource {
       throw e.reason() == ErrorReason.ERROR_REASON_OFFSET_NOT_AVAILABLE ? new Behind() : e;
     }
     try {
-      sink.started(export.token(), export.at(), export.plan());
+      sink.started(export.token(), export.at(), ByteString.EMPTY, export.plan());
       RaftGroupTotals totals = RaftGroupTotals.NONE;
       RaftGroupChunk chunk = export.next(export.reader(), CHUNK_BYTES);
       while (chunk != null) {

@@ -34,6 +34,12 @@ record RecoveryPlan(List<Loss> losses, List<Loss> doubtful) {
           .thenComparingLong(copy -> copy.state().getLastTerm())
           .thenComparingLong(copy -> copy.state().getLastIndex());
 
+  /** A replica that has deleted events to make room for its rebuild is the last choice. */
+  private static final Comparator<Copy> BY_CONTENT =
+      Comparator.comparing(Copy::votes)
+          .thenComparing(copy -> !copy.state().getIncomplete())
+          .thenComparing(BY_LOG);
+
   /**
    * A Raft group that lost its majority.
    *
@@ -117,7 +123,7 @@ record RecoveryPlan(List<Loss> losses, List<Loss> doubtful) {
     copies.removeIf(copy -> copy.state().getRecoveries() != current);
     copies.removeIf(copy -> !copy.isMember(founders)); // Non-members may report a stale leader.
     boolean led = copies.stream().anyMatch(copy -> copy.votes() && copy.isLed(copies));
-    Copy best = copies.stream().max(BY_LOG).orElse(null);
+    Copy best = copies.stream().max(BY_CONTENT).orElse(null);
     copies.removeIf(copy -> !copy.votes() && !copy.equals(best));
     if (!canElect(copies)) {
       Stream<String> members =

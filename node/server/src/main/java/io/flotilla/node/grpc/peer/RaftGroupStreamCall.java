@@ -71,6 +71,7 @@ final class RaftGroupStreamCall {
           RaftGroupStart.Builder start =
               RaftGroupStart.newBuilder()
                   .setToken(export.token())
+                  .setMembers(exports.members(export))
                   .setTerm(export.at().term())
                   .setIndex(export.at().index());
           Optional.ofNullable(export.plan()).ifPresent(start::setPlan);

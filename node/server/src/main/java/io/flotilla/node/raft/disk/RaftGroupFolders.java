@@ -198,7 +198,11 @@ public final class RaftGroupFolders {
 
   /** The name of the folder of a group that was never recovered. */
   public static String folderName(long group) {
-    return RaftGroupIds.toRatis(group).getUuid().toString();
+    return folderName(group, 0);
+  }
+
+  public static String folderName(long group, int recoveries) {
+    return RaftGroupIds.toRatis(group, recoveries).getUuid().toString();
   }
 
   /** Deletes a folder recursively. Does nothing if it does not exist. */

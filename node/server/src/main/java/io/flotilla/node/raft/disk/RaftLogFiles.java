@@ -1,16 +1,20 @@
 package io.flotilla.node.raft.disk;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.fsync.DurableFiles;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.util.AtomicFileOutputStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,6 +59,37 @@ public final class RaftLogFiles {
       store.commit(batch);
     }
     store.flush();
+  }
+
+  /** A group's last applied configuration entry, as Ratis saves it; empty if there is none. */
+  public static ByteString members(Path groups, long group) {
+    try {
+      Path file = membersFile(groups, group);
+      return Files.exists(file) ? ByteString.copyFrom(Files.readAllBytes(file)) : ByteString.EMPTY;
+    } catch (IOException e) {
+      throw new UncheckedIOException("the members of group " + group + " cannot be read", e);
+    }
+  }
+
+  /** Durably gives a closed group the {@link #members} of a peer, if they are newer. */
+  public static void adoptMembers(Path groups, long group, ByteString entry) {
+    try {
+      if (index(entry) > index(members(groups, group))) {
+        try (OutputStream out = new AtomicFileOutputStream(membersFile(groups, group).toFile())) {
+          entry.writeTo(out);
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException("the members of group " + group + " cannot be saved", e);
+    }
+  }
+
+  private static long index(ByteString entry) throws IOException {
+    return entry.isEmpty() ? -1 : LogEntryProto.parseFrom(entry.toByteArray()).getIndex();
+  }
+
+  private static Path membersFile(Path groups, long group) throws IOException {
+    return RaftGroupFolders.folder(groups, group).resolve("current").resolve("raft-meta.conf");
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.flotilla.node.raft.group;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.model.RaftGroupChunk;
 import io.flotilla.node.model.RaftGroupTotals;
@@ -27,9 +28,10 @@ public interface RebuildSource {
      *
      * @param token the stream's token; if it differs from the requested one, the copy restarts
      * @param at the last entry that the rows include
+     * @param members the group's configuration entry at that point, or a later one; may be empty
      * @param plan the answer to the position; null if the peer has ignored it, and sends all rows
      */
-    void started(long token, Applied at, @Nullable CopyPlan plan);
+    void started(long token, Applied at, ByteString members, @Nullable CopyPlan plan);
 
     void chunk(RaftGroupChunk chunk);
 

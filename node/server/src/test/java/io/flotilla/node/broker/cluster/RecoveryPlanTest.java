@@ -41,6 +41,15 @@ class RecoveryPlanTest {
     assertThat(afterStepDown.lostNodes()).containsExactly(2, 3);
   }
 
+  @Test
+  void aReplicaThatHasDeletedEventsForItsRebuildIsTheLastChoice() {
+    DescribeRaftGroupsResponse.Builder emptied = copy(1, 20).toBuilder();
+    emptied.getCopiesBuilder(0).setIncomplete(true);
+    assertThat(plan(emptied.build(), copy(4, 9)).losses())
+        .singleElement()
+        .matches(loss -> loss.best() != null && loss.best().node() == 4);
+  }
+
   private static DescribeRaftGroupsResponse ledBy(String leader, int node) {
     DescribeRaftGroupsResponse.Builder report = copy(node, 9).toBuilder();
     report.getCopiesBuilder(0).setLeader(leader);

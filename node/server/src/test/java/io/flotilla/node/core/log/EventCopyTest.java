@@ -117,7 +117,7 @@ class EventCopyTest {
         } catch (FlotillaException e) {
           throw new RebuildSourceException("refused", e);
         }
-        sink.started(export.token(), export.at(), export.plan());
+        sink.started(export.token(), export.at(), ByteString.EMPTY, export.plan());
         for (var chunk = export.next(0, 500); chunk != null; chunk = export.next(0, 500)) {
           sink.chunk(chunk);
           sentBatches += chunk.table().equals("EVENTS") ? 1 : 0;

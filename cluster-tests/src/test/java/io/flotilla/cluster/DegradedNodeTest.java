@@ -32,6 +32,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.function.IntConsumer;
@@ -59,7 +60,9 @@ class DegradedNodeTest {
   private final TestCluster cluster =
       TestCluster.of(3).with(Feature.SLOW_SYNCS).with("raft.balance-hold: 2s");
 
-  @RegisterExtension final AfterTestExecutionCallback report = cluster::afterTestExecution;
+  @RegisterExtension
+  @SuppressWarnings("UnnecessaryMethodReference") // Only this callback: tests start the cluster.
+  final AfterTestExecutionCallback report = cluster::afterTestExecution;
 
   @AfterEach
   void close() {
@@ -311,7 +314,10 @@ class DegradedNodeTest {
   }
 
   private static void awaitEvent(Iterator<SubscribeResponse> stream, long offset) {
-    assertThat(Iterators.find(stream, one -> one.getEventsCount() > 0).getEvents(0).getOffset())
+    assertThat(
+            Objects.requireNonNull(Iterators.find(stream, one -> one.getEventsCount() > 0))
+                .getEvents(0)
+                .getOffset())
         .isEqualTo(offset);
   }
 

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class Ipv6Test {
   private static final Duration SOON = Duration.ofMinutes(1);
-  private static final ClusterFile KEYS = ClusterFile.create(Instant.now());
+  private static ClusterFile keys;
 
   @TempDir static Path folder;
 
@@ -47,8 +47,9 @@ class Ipv6Test {
 
   @BeforeAll
   static void start() throws IOException {
-    KEYS.write(folder.resolve(ClusterFile.NAME));
-    Files.writeString(folder.resolve("ca.pem"), KEYS.caPem());
+    keys = ClusterFile.create(Instant.now());
+    keys.write(folder.resolve(ClusterFile.NAME));
+    Files.writeString(folder.resolve("ca.pem"), keys.caPem());
     cluster.with("security.cluster-file: " + folder.resolve(ClusterFile.NAME));
     cluster.with("http: {host: '[::]', port: 9096, console.port: 9098}").start();
   }
@@ -116,7 +117,7 @@ class Ipv6Test {
   private static FlotillaClient client() {
     return FlotillaClient.builder(cluster.server(1))
         .trust(folder.resolve("ca.pem"))
-        .token(() -> KEYS.adminToken("test", Instant.now()))
+        .token(() -> keys.adminToken("test", Instant.now()))
         .build();
   }
 
@@ -128,7 +129,7 @@ class Ipv6Test {
         "auto.offset.reset", "earliest",
         "security.protocol", "SASL_SSL",
         "ssl.truststore.type", "PEM",
-        "ssl.truststore.certificates", KEYS.caPem(),
+        "ssl.truststore.certificates", keys.caPem(),
         "sasl.mechanism", "PLAIN",
         "sasl.jaas.config",
             "org.apache.kafka.common.security.plain.PlainLoginModule required"

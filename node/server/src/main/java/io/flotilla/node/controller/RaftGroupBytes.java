@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record RaftGroupBytes(long stored, long appended, Map<Integer, Progress> replicas) {
   /**
+   * How far one replica is.
+   *
    * @param appended the bytes of all batches that the replica has ever appended
    * @param rebuild null unless it is being rebuilt
    */

@@ -89,6 +89,7 @@ final class MetadataLedger {
           MOVE_RAFT_GROUPS,
           REPORT_MEMBERS,
           DRAIN_NODES,
+          MARK_NODE,
           CHANGE_VOTERS,
           REMOVE_NODE,
           RAISE_FEATURE_LEVEL,

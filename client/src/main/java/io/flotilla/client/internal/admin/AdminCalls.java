@@ -268,6 +268,7 @@ public final class AdminCalls implements Admin {
 
   @Override
   public void markNode(int nodeId, NodeDescription.Mark mark) {
+    Arguments.notNull("mark", mark);
     cluster.mark(nodeId, mark);
   }
 

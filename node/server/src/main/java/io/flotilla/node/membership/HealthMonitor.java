@@ -31,8 +31,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class HealthMonitor implements AutoCloseable {
 
-  /** Several packets in each direction, so that both loss and a low rate show as delay. */
-  public static final int ECHO_BYTES = 16 << 10;
+  /**
+   * Several packets in each direction, so that both loss and a low rate show as delay. Yet a small
+   * request: for a large one, a node that is short of memory disconnects a client.
+   */
+  public static final int ECHO_BYTES = 15 << 10;
 
   private static final Logger LOG = LoggerFactory.getLogger(HealthMonitor.class);
   private static final int TICKS_A_SECOND = 4;

@@ -36,6 +36,8 @@ class FeatureLevelTest {
           Map.entry("MetadataCommand.change_voters", 2),
           Map.entry("AlterTopic.replication_factor", 2),
           Map.entry("RegisterNode.kafka_endpoints", 3),
+          Map.entry("RegisterNode.degraded", 3),
+          Map.entry("MetadataCommand.mark_node", 3),
           Map.entry("AccessToken.scram_sha256", 3),
           Map.entry("AccessToken.scram_sha512", 3),
           Map.entry("MetadataCommand.alter_backup", 3),

@@ -87,7 +87,7 @@ public final class Recovery implements AutoCloseable {
                 .setLeader(state.leader())
                 .setStopped(raft.divergence().isStopped(group))
                 .setDamaged(replica.isQuarantined())
-                .setIncomplete(raft.rebuilds().isOffline(group))
+                .setIncomplete(raft.rebuilds().isIncomplete(group))
                 .addAllMembers(state.members())
                 .addAllPreviousMembers(state.previous())
                 .setLastTerm(state.term())

@@ -345,7 +345,9 @@ public final class PartitionSet implements LogListener, AutoCloseable {
       return;
     }
     hosted.open(group);
-    rebuildIfDue(group.group(), group.peers());
+    if (!hosted.isRecovered(group)) {
+      rebuildIfDue(group.group(), group.peers());
+    }
     Replica replica = raft.replica(group.group());
     if (replica != null && !group.partitions().isEmpty()) {
       openPartitions(group, replica, image);

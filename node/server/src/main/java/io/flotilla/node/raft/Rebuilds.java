@@ -133,6 +133,12 @@ public final class Rebuilds implements AutoCloseable {
     return events != null && events.isOffline();
   }
 
+  /** Whether some of those events have not expired. */
+  public boolean isIncomplete(long group) {
+    EventCopy events = copies.get(group);
+    return events != null && events.isIncomplete();
+  }
+
   /** Whether the rebuild of a damaged replica has begun, maybe before a restart. */
   boolean isDamaged(long group) {
     EventCopy events = copies.get(group);
@@ -225,6 +231,7 @@ public final class Rebuilds implements AutoCloseable {
         LOG.warn("rebuild failed; retrying raftGroup={} failures={}", group, count, e);
       }
     } catch (Error e) { // The executor would hide it.
+      LOG.error("rebuild broke down raftGroup={}", group, e);
       listener.fatal("the rebuild of Raft group " + group + " broke down", e);
     } finally {
       attempt.space.release();

@@ -365,16 +365,16 @@ class RebuildTest {
       cluster.append(1);
     }
 
-    int third = cluster.follower(GROUP);
-    RebuildCluster.Node leader = cluster.leader(GROUP);
-    Objects.requireNonNull(leader.raft.replica(GROUP))
-        .transferLeadership(RebuildCluster.peer(third))
-        .join();
-    cluster.append(1);
+    changeLeader();
     long members = cluster.leader(GROUP).raft.members().index(GROUP);
 
     cluster.full = away;
     cluster.start(away);
+    cluster.awaitEqual();
+    long received = cluster.node(away).raft.receivedBytes();
+    cluster.append(1);
+    await().atMost(SOON).until(() -> cluster.node(away).raft.receivedBytes() > received);
+    await().atMost(SOON).until(() -> cluster.node(away).raft.rebuilds().status(GROUP) == null);
 
     assertEqual();
     // Each leader writes a configuration entry, which the rebuild has skipped.
@@ -383,6 +383,30 @@ class RebuildTest {
         .ignoreExceptions()
         .until(() -> cluster.node(away).raft.members().index(GROUP) >= members);
     assertThat(cluster.chunksSent.get()).isPositive();
+  }
+
+  private void changeLeader() throws Exception {
+    Replica leader = Objects.requireNonNull(cluster.leader(GROUP).raft.replica(GROUP));
+    long term = leader.status().term();
+    await().atMost(SOON).until(() -> leader.handOver().join() && leader.status().term() > term);
+    cluster.append(1);
+  }
+
+  @Test
+  void aForcedRecoveryInTheMiddleOfARebuildContinuesFromTheOldState() throws Exception {
+    int away = missing(120);
+    changeLeader();
+    CompletableFuture<Void> recovered = new CompletableFuture<>();
+    CompletableFuture<Void> inTheMiddle = holdAt(20, recovered);
+    RebuildCluster.Node back = cluster.start(away);
+    inTheMiddle.get(SOON.toSeconds(), TimeUnit.SECONDS);
+    cluster.running().stream().filter(node -> node != back).forEach(node -> cluster.stop(node.id));
+
+    back.raft.copies().recover(GROUP, 1);
+    recovered.complete(null);
+
+    assertThat(cluster.leader(GROUP)).isSameAs(back);
+    assertThat(StoreRows.of(back.store, Table.EVENTS)).hasSize(10);
   }
 
   @Test

@@ -22,6 +22,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.util.AtomicFileOutputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -145,6 +147,19 @@ class RebuildSwitchTest {
     assertThat(after.get(Table.METADATA, KEY)).containsExactly(2);
     assertThat(AppliedRow.of(after, GROUP)).isEqualTo(AT);
     assertThat(AppliedRow.discardsLog(after, GROUP)).isFalse();
+  }
+
+  @Test
+  void thePeersMembersAreSavedWhileRatisSavesThoseOfTheLeader() throws IOException {
+    ByteString members =
+        ByteString.copyFrom(LogEntryProto.newBuilder().setIndex(40).build().toByteArray());
+    try (var ofRatis = new AtomicFileOutputStream(current.resolve("raft-meta.conf").toFile())) {
+      members.writeTo(ofRatis);
+
+      rebuildSwitch(store).run(GROUP, AT, members, new OneRow(false), copy);
+
+      assertThat(RaftLogFiles.members(groups, GROUP)).isEqualTo(members);
+    }
   }
 
   @Test

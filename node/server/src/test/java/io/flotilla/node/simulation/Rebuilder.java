@@ -7,6 +7,7 @@ import io.flotilla.node.core.metadata.MetadataStaging;
 import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.raft.RebuildSteps;
 import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.raft.group.RebuildSource;
 import io.flotilla.node.raft.history.LeaderTermRows;
 
 /**
@@ -65,6 +66,8 @@ final class Rebuilder {
               replica.events,
               rows,
               () -> DiskStatus.UNLIMITED);
+    } catch (RebuildSource.RebuildSourceException e) {
+      throw new Violation(Invariant.O7, e); // The rebuild has found the rows incomplete.
     } catch (PeerRows.Behind e) {
       return false;
     } catch (PeerRows.NodeDied e) {

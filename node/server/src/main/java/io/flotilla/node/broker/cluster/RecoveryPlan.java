@@ -34,7 +34,7 @@ record RecoveryPlan(List<Loss> losses, List<Loss> doubtful) {
           .thenComparingLong(copy -> copy.state().getLastTerm())
           .thenComparingLong(copy -> copy.state().getLastIndex());
 
-  /** A replica that has deleted events to make room for its rebuild is the last choice. */
+  /** A replica that has deleted retained events to make room for its rebuild is the last choice. */
   private static final Comparator<Copy> BY_CONTENT =
       Comparator.comparing(Copy::votes)
           .thenComparing(copy -> !copy.state().getIncomplete())

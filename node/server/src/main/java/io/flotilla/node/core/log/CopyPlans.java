@@ -48,6 +48,7 @@ public final class CopyPlans {
     }
     return plan.setPartitionId(id.toLong())
         .setFirstOffset(first)
+        .setLogStartOffset(state.getLogStartOffset())
         .setEndOffset(state.getNextOffset())
         .setMissingBytes(bytesFrom(view, place, state, plan.getFromOffset()))
         .setGapsBelowOffset(LogReader.gapsBelow(state))

@@ -60,6 +60,7 @@ public final class EventCopy {
   private boolean stored;
   private volatile boolean damaged;
   private volatile boolean offline;
+  private volatile boolean incomplete;
 
   /** Loads the progress of an earlier run of this node. */
   public EventCopy(long group, Store store) {
@@ -69,6 +70,7 @@ public final class EventCopy {
     stored = progress != null;
     damaged = progress != null && progress.getDamaged();
     offline = progress != null && progress.getOffline();
+    incomplete = progress != null && progress.getIncomplete();
     if (progress != null && damaged) {
       // The next plan sets it again. If no intact peer is left, a second restart ends the attempts.
       try (WriteBatch batch = store.newBatch()) {
@@ -97,6 +99,11 @@ public final class EventCopy {
   public static boolean isOffline(View snapshot, long group) {
     CopyProgress progress = CopyRows.progress(snapshot, group);
     return progress != null && progress.getOffline();
+  }
+
+  /** Whether the offline replica has deleted events that its peers still retain. */
+  public boolean isIncomplete() {
+    return incomplete;
   }
 
   public synchronized boolean hasProgress() {
@@ -185,7 +192,10 @@ public final class EventCopy {
 
   private void put(ByteString history, WriteBatch batch) {
     CopyProgress.Builder progress = CopyProgress.newBuilder().setHistory(history);
-    CopyRows.put(group, progress.setDamaged(damaged).setOffline(offline).build(), batch);
+    CopyRows.put(
+        group,
+        progress.setDamaged(damaged).setOffline(offline).setIncomplete(incomplete).build(),
+        batch);
   }
 
   private PartitionProgress follow(
@@ -303,6 +313,10 @@ public final class EventCopy {
   public synchronized void goOffline() {
     requireRunning();
     offline = true;
+    storeFlags();
+  }
+
+  private void storeFlags() {
     write(batch -> put(requireNonNull(CopyRows.progress(store, group)).getHistory(), batch));
   }
 
@@ -314,6 +328,9 @@ public final class EventCopy {
       if (offline && obsoleteBytes(id, copiedAgain) > 0) {
         EventLog log = EventLog.open(store, id);
         long upTo = Math.min(firstKept(id), log.state().getNextOffset());
+        PartitionPlan plan = plans.get(id);
+        incomplete = incomplete || (plan != null && upTo > plan.getLogStartOffset());
+        storeFlags();
         write(batch -> log.trim(Trim.newBuilder().setUpToOffset(upTo).build(), batch));
         log.reclaim(store);
       }
@@ -359,6 +376,7 @@ public final class EventCopy {
     stored = false;
     damaged = false;
     offline = false;
+    incomplete = false;
   }
 
   private void discard(PartitionProgress one, WriteBatch batch) {

@@ -27,6 +27,9 @@ public final class RaftLogFiles {
   private static final Logger LOG = LoggerFactory.getLogger(RaftLogFiles.class);
   private static final String OPEN = "log_inprogress_";
 
+  /** Ratis' file for the newest configuration entry that was applied, or that a leader sent. */
+  static final String MEMBERS = "raft-meta.conf";
+
   private RaftLogFiles() {}
 
   private static boolean isLog(Path file) {
@@ -75,7 +78,10 @@ public final class RaftLogFiles {
   public static void adoptMembers(Path groups, long group, ByteString entry) {
     try {
       if (index(entry) > index(members(groups, group))) {
-        try (OutputStream out = new AtomicFileOutputStream(membersFile(groups, group).toFile())) {
+        // Ratis may still be saving the members from the leader's request, in its temporary file.
+        Path file = membersFile(groups, group);
+        Path temporary = file.resolveSibling(MEMBERS + ".peer");
+        try (OutputStream out = new AtomicFileOutputStream(file.toFile(), temporary.toFile())) {
           entry.writeTo(out);
         }
       }
@@ -89,7 +95,7 @@ public final class RaftLogFiles {
   }
 
   private static Path membersFile(Path groups, long group) throws IOException {
-    return RaftGroupFolders.folder(groups, group).resolve("current").resolve("raft-meta.conf");
+    return RaftGroupFolders.folder(groups, group).resolve("current").resolve(MEMBERS);
   }
 
   /**

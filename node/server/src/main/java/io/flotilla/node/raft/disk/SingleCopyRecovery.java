@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>The group's folder is renamed, so that Ratis does not find it.
- *   <li>A configuration entry with this node as the only member is appended to the log. Raft uses
- *       the latest configuration in the log. So this node elects itself, and all earlier entries
- *       are committed.
+ *   <li>A configuration entry with this node as the only member is appended to the log. Ratis'
+ *       saved configuration is deleted, so that this one is the latest. So this node elects itself,
+ *       and all earlier entries are committed.
  *   <li>The folder gets the group's new UUID, so that lost members that return cannot reach the
  *       group.
  * </ol>
@@ -72,6 +72,8 @@ public final class SingleCopyRecovery {
     String name = unfinished.getFileName().toString().replace(UNFINISHED, "");
     long group = RaftGroupIds.ofFolder(name).orElseThrow();
     Applied applied = AppliedRow.of(store, group);
+    // A replica that awaits its rebuild has saved members with an index beyond its log.
+    Files.deleteIfExists(unfinished.resolve("current").resolve(RaftLogFiles.MEMBERS));
     appendMember(unfinished.resolve("current"), applied.term() == 0 ? -1 : applied.index(), peerId);
     rename(groups, unfinished, groups.resolve(name));
   }

@@ -111,6 +111,7 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
     private final NavigableMap<Long, Integer> sizeByIndex = new TreeMap<>();
     private long bytes;
     private boolean replays;
+    private long committed;
     private @Nullable RaftGroupId group;
 
     synchronized void add(AppendEntriesRequestProto append) {
@@ -123,7 +124,7 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
         received.add(entry.getSerializedSize());
       }
       // The request's own commit index ends at its last entry.
-      long committed =
+      committed =
           append.getCommitInfosList().stream()
               .mapToLong(CommitInfoProto::getCommitIndex)
               .max()
@@ -139,10 +140,12 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
         return false;
       }
       forget(sizeByIndex.headMap(now.applied(), true));
-      if (replays && noRoom.getAsBoolean()) {
+      // A rebuild may have overtaken the replay.
+      if (replays && now.applied() < committed && noRoom.getAsBoolean()) {
         outOfRoom.add(group);
         return true;
       }
+      outOfRoom.remove(group);
       // With nothing to apply, the replica needs the next message for its commit index.
       return bytes > bytesMax.getAsLong() && now.applied() < now.committed();
     }

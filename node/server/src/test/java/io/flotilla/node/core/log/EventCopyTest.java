@@ -340,10 +340,25 @@ class EventCopyTest {
     commit(Machine.trimOf(P0, 30));
 
     crashAfter(5, false);
+    assertThat(away.copy.isIncomplete()).isFalse();
     assertThatThrownBy(() -> away.applyUpTo(21)).hasMessageContaining("until it is rebuilt");
     away.rebuildFrom(source, false);
 
     assertThat(sentBatches).isEqualTo(15);
+    assertEqual();
+  }
+
+  @Test
+  void theOldCopyOfACompactedPartitionMakesRoomAsALastResort() {
+    valueBytes = 1 << 20;
+    diskBytes = 40 * MIB;
+    missing(20, 0);
+    IntStream.range(0, 20).forEach(step -> compact(P0));
+
+    crashAfter(2, false);
+    assertThat(away.copy.isIncomplete()).isTrue();
+    away.rebuildFrom(source, false);
+
     assertEqual();
   }
 

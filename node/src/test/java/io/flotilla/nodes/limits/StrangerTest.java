@@ -23,14 +23,19 @@ import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** A caller without a certificate uses the calls between nodes while a cluster is being secured. */
 @Tag("long")
@@ -94,24 +99,32 @@ class StrangerTest {
     }
   }
 
-  @Test
-  void onceAllNodesObserveEveryCallBetweenNodesNeedsACertificate() throws Exception {
+  static List<Named<ServiceDescriptor>> servicesBetweenNodes() {
+    return Stream.of(
+            PeerServiceGrpc.getServiceDescriptor(),
+            LeaseServiceGrpc.getServiceDescriptor(),
+            CoordinatorServiceGrpc.getServiceDescriptor())
+        .map(service -> Named.of(service.getName(), service))
+        .toList();
+  }
+
+  /**
+   * Each service has its own node, because the audit log only counts similar rejections after 20.
+   */
+  @ParameterizedTest
+  @MethodSource("servicesBetweenNodes")
+  void onceAllNodesObserveEveryCallBetweenNodesNeedsACertificate(ServiceDescriptor service)
+      throws Exception {
     try (SecuredNodes nodes = SecuredNodes.of(1, folder, id -> OBSERVE);
         AuditLines audit = new AuditLines()) {
-      for (var service :
-          List.of(
-              PeerServiceGrpc.getServiceDescriptor(),
-              LeaseServiceGrpc.getServiceDescriptor(),
-              CoordinatorServiceGrpc.getServiceDescriptor())) {
-        for (var method : service.getMethods()) {
-          String name = Objects.requireNonNull(method.getBareMethodName());
-          var row =
-              MatrixRow.of(method, name.equals("Hello") ? "address { host: 'evil' }" : "", "");
-          try (MatrixCall call = new MatrixCall(nodes.channel(1), row, new Metadata())) {
-            assertThat(call.outcome.join()).as(name).isEqualTo(Status.Code.UNAUTHENTICATED);
-          }
-          assertThat(audit.with(name, "127.0.0.1")).as(name).isNotEmpty();
+
+      for (var method : service.getMethods()) {
+        String name = Objects.requireNonNull(method.getBareMethodName());
+        var row = MatrixRow.of(method, name.equals("Hello") ? "address { host: 'evil' }" : "", "");
+        try (MatrixCall call = new MatrixCall(nodes.channel(1), row, new Metadata())) {
+          assertThat(call.outcome.join()).as(name).isEqualTo(Status.Code.UNAUTHENTICATED);
         }
+        assertThat(audit.with(name, "127.0.0.1")).as(name).isNotEmpty();
       }
       ManagedChannel raft =
           Grpc.newChannelBuilder(

@@ -25,12 +25,12 @@ groups:
           runbook_url: docs/operating/alerts.md#flotillapartitionsleaderless
 
       - alert: FlotillaNodeDegraded
-        expr: max by (job, node, reason) (flotilla_node_degraded{reason=~"slow_.*|hung_.*"}) > 0
+        expr: max by (job, node, reason) (flotilla_node_degraded{reason=~"slow_disk|hung_disk|slow_link"}) > 0
         for: 1m
         labels: {severity: warn}
         annotations:
           summary: "Node {{ $labels.node }} of {{ $labels.job }} is degraded: {{ $labels.reason }}."
-          description: Its disk or network is much slower than the others'. Clients will feel that if another node fails.
+          description: "flotilla_node_degraded is {{ $value }}: its disk or network is much slower than the others'. Clients will feel that if another node fails."
           runbook_url: docs/operating/alerts.md#flotillanodedegraded
 
       - alert: FlotillaReplicaDamaged

@@ -43,11 +43,25 @@ public record ClusterRecovery(
    * @param endOffset the offset after its last event
    * @param newestEvent when its last event was appended (later events are lost); null: it has no
    *     events
+   * @param incomplete whether it may lack older events, too, which it had deleted to make room for
+   *     its rebuild
    */
   public record Copy(
       String topic,
       int partition,
       @Nullable Integer nodeId,
       long endOffset,
-      @Nullable Instant newestEvent) {}
+      @Nullable Instant newestEvent,
+      boolean incomplete) {
+
+    /** A copy that has all of its older events. */
+    public Copy(
+        String topic,
+        int partition,
+        @Nullable Integer nodeId,
+        long endOffset,
+        @Nullable Instant newestEvent) {
+      this(topic, partition, nodeId, endOffset, newestEvent, false);
+    }
+  }
 }

@@ -162,7 +162,8 @@ public final class Wire {
         partition.getPartition(),
         nodeId(partition.getNodeId()),
         partition.getNextOffset(),
-        time(partition.getNewestEventUnixMs()));
+        time(partition.getNewestEventUnixMs()),
+        partition.getIncomplete());
   }
 
   private static NodeDescription.DiskState diskState(Node node) {

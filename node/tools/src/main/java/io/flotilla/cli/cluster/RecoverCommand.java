@@ -65,7 +65,12 @@ final class RecoverCommand extends ClusterAction<RecoverCommand.Output> {
 
     private static Row row(ClusterRecovery.Copy copy) {
       return new Row(
-          copy.topic(), copy.partition(), copy.nodeId(), copy.endOffset(), copy.newestEvent());
+          copy.topic(),
+          copy.partition(),
+          copy.nodeId(),
+          copy.endOffset(),
+          copy.newestEvent(),
+          copy.incomplete());
     }
   }
 
@@ -77,7 +82,9 @@ final class RecoverCommand extends ClusterAction<RecoverCommand.Output> {
       @Doc("The node that has the copy; null: there is none left.") @Nullable Integer node,
       @Doc("The offset after its last event.") long end,
       @Doc("When its newest event was appended; null if it has none. Later events are lost.")
-          @Nullable Instant newestEvent) {}
+          @Nullable Instant newestEvent,
+      @Doc("Whether it may lack older events, too, which it had deleted for its rebuild.")
+          boolean incomplete) {}
 
   @Option(
       names = "--give-up",
@@ -230,6 +237,13 @@ final class RecoverCommand extends ClusterAction<RecoverCommand.Output> {
     }
     lines.add("");
     lines.add("Later events that were only on the lost nodes are permanently lost.");
+    List<String> incomplete =
+        reply.partitions().stream().filter(Row::incomplete).map(Row::topic).distinct().toList();
+    if (!incomplete.isEmpty()) {
+      lines.add(
+          "These topics may lose OLDER events, too. Their copies deleted them for a rebuild:");
+      lines.add("  " + String.join(" ", incomplete));
+    }
     lines.add("Work groups may get acknowledged events again.");
     lines.add("A recovered dead-letter topic may lack events that were settled as copied to it.");
     lines.add("Scheduled events may be lost, published again, or no longer cancelled.");

@@ -235,7 +235,7 @@ record RecoverCall(
             .setTopic(topic == null ? "" : topic.name())
             .setPartition(id.partition());
     if (copy != null) {
-      partition.setNodeId(copy.node());
+      partition.setNodeId(copy.node()).setIncomplete(copy.state().getIncomplete());
       copy.state().getPartitionsList().stream()
           .filter(each -> isOf(each, id))
           .forEach(

@@ -92,7 +92,10 @@ final class MovePlan {
     groups.stream()
         .filter(group -> group.moves() && awaited(group, group.wantedNodes()) == 0)
         .forEach(group -> take(group.nodeIds(), group.wantedNodes()));
-    groups.forEach(this::repair);
+    // Largest first: after many small groups, no node may have room for a large one.
+    groups.stream()
+        .sorted(Comparator.comparingLong(group -> -use(group).stored()))
+        .forEach(this::repair);
     groups.stream().filter(this::isSteady).forEach(this::spread);
     if (!limits.balanceAfter().isZero()) {
       balance();
@@ -239,9 +242,13 @@ final class MovePlan {
     return state.drained() || destinations.isLost(state) || (!arrived && cannotArrive(group, node));
   }
 
+  private RaftGroupTraffic.Use use(RaftGroupInfo group) {
+    return uses.getOrDefault(group.group(), RaftGroupTraffic.Use.NONE);
+  }
+
   private boolean cannotArrive(RaftGroupInfo group, int node) {
     NodeState state = state(node);
-    RaftGroupTraffic.Use use = uses.getOrDefault(group.group(), RaftGroupTraffic.Use.NONE);
+    RaftGroupTraffic.Use use = use(group);
     RaftGroupTraffic.Backlog left = use.backlog(node);
     long copied = Math.max(0, use.stored() - left.bytes());
     Duration patience = DESTINATION_SILENT_MAX.plusSeconds(copied / COPIED_BYTES_A_SECOND);

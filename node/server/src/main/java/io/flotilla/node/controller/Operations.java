@@ -174,7 +174,7 @@ public final class Operations {
         .filter(node -> !group.nodeIds().contains(node))
         .mapToLong(node -> use(group).backlog(node).bytes())
         .max()
-        .orElse(use(group).stored());
+        .orElse(group.moves() ? 0 : use(group).stored());
   }
 
   /** Why each group's move or rebuild is blocked. */

@@ -138,6 +138,20 @@ class MovePlanTest {
     throw new AssertionError("it never comes to rest");
   }
 
+  @Test
+  void aDrainMovesTheLargestGroupsFirst() {
+    nodes("", "", "", "");
+    states.put(3, DRAINED);
+    for (long number = 1000; number < 1010; number++) {
+      group(number, 1, List.of(1, 2, 3));
+      uses.put(number, new RaftGroupTraffic.Use(number, 0, Map.of()));
+    }
+
+    assertThat(plan().moves())
+        .extracting(RaftGroupMove::getRaftGroup)
+        .containsExactly(1006L, 1007L, 1008L, 1009L);
+  }
+
   private void requireSound(Collection<RaftGroupMove> moves) {
     Map<Integer, Integer> busy = new HashMap<>();
     for (RaftGroupMove move : moves) {

@@ -122,6 +122,15 @@ class OperationsTest {
     assertThat(only().waiting()).isFalse();
   }
 
+  @Test
+  void aMoveWhoseNewReplicaIsAMemberHasNoBytesLeft() {
+    nodes(FIT, FIT, FIT, DRAINED);
+    topic(ORDERS, 3);
+    group(1000, List.of(1, 2, 4, 3), List.of(1, 2, 3));
+
+    assertThat(only().bytes()).isZero();
+  }
+
   private void lacks(long group, int node, long bytes, String obstacle) {
     var backlog = new RaftGroupTraffic.Backlog(bytes, true, obstacle);
     uses.put(group, new RaftGroupTraffic.Use(100L << 30, 0, Map.of(node, backlog)));

@@ -94,6 +94,13 @@ public final class LogPurge {
             adapter.group(),
             budget);
       }
+      if (logs.get(i).endsHold()) {
+        LOG.warn(
+            "a rebuild has outlasted the kept Raft log, and may be repeated; if this recurs, give"
+                + " this node more heap or free disk space raftGroup={} {}",
+            adapter.group(),
+            budget);
+      }
       adapter.purge(replicas.get(i).getRaftLog(), logs.get(i).purgeIndex());
     }
     extraBytes = sum(logs, KeptLog::extraBytes);

@@ -1,5 +1,6 @@
 package io.flotilla.node.raft.disk;
 
+import com.google.common.math.LongMath;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -16,7 +17,7 @@ import org.apache.ratis.server.raftlog.segmented.LogFile;
 public final class KeptLog {
 
   /** The heap that Ratis needs for each entry of a log, even if the entry is not cached. */
-  static final int HEAP_PER_ENTRY = 280;
+  static final int HEAP_PER_ENTRY = 340;
 
   /** A large purge takes several steps, because the log's writer deletes the files. */
   private static final long STEP_BYTES = 64 << 20;
@@ -36,7 +37,7 @@ public final class KeptLog {
    *
    * @param disk for {@link #extraBytes}; held entries may exceed it
    * @param room for {@link #extraBytes}, held or not
-   * @param heap for {@link #heapBytes}
+   * @param heap for {@link #heapBytes}; held entries may take twice as much
    */
   public record Budget(long disk, long room, long heap) {}
 
@@ -53,6 +54,7 @@ public final class KeptLog {
   private long extraBytes;
   private long heapBytes;
   private boolean endsReplay;
+  private boolean endsHold;
 
   /**
    * @param durable the last index that is durable in the store
@@ -89,7 +91,8 @@ public final class KeptLog {
    * no longer reaches back to its member, so it is used up before another replay is lost.
    */
   public static void fit(List<KeptLog> logs, Budget budget) {
-    shrink(logs, KeptLog::heapBytes, budget.heap, log -> true);
+    shrink(logs, KeptLog::heapBytes, budget.heap, log -> log.use() != Use.HELD);
+    shrink(logs, KeptLog::heapBytes, LongMath.saturatedMultiply(2, budget.heap), log -> true);
     shrink(logs, KeptLog::extraBytes, budget.disk, log -> log.use() != Use.HELD);
     shrink(logs, KeptLog::extraBytes, budget.room, log -> true);
   }
@@ -106,6 +109,7 @@ public final class KeptLog {
       KeptLog log = next.remove();
       total -= size.applyAsLong(log);
       log.endsReplay |= log.use() == Use.REPLAY;
+      log.endsHold |= log.use() == Use.HELD;
       log.giveUpOldest();
       total += size.applyAsLong(log);
       if (shrinks.test(log)) {
@@ -156,6 +160,11 @@ public final class KeptLog {
   /** Whether the budget has cost a member its replay. */
   public boolean endsReplay() {
     return endsReplay;
+  }
+
+  /** Whether entries are given up that a running copy needs. */
+  public boolean endsHold() {
+    return endsHold;
   }
 
   /** The last index to purge in this step; negative if there is none. */

@@ -65,6 +65,19 @@ class KeptLogTest {
   }
 
   @Test
+  void aHoldMayTakeTwiceTheHeapBudget() {
+    KeptLog log = new KeptLog(FILES, 199, List.of(100L), 135, 300);
+    long needed = 60L * KeptLog.HEAP_PER_ENTRY;
+
+    KeptLog.fit(List.of(log), new Budget(ANY, ANY, needed / 2));
+    assertThat(log.purgeIndex()).isEqualTo(129);
+    assertThat(log.endsHold()).isFalse();
+
+    KeptLog.fit(List.of(log), new Budget(ANY, ANY, needed / 2 - 1));
+    assertThat(log.endsHold()).isTrue();
+  }
+
+  @Test
   void aLargePurgeTakesSeveralSteps() {
     assertThat(new KeptLog(files(16 << 20), 199, List.of(199L), ANY, 0).purgeIndex())
         .isEqualTo(149);

@@ -8,8 +8,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Drops the warnings and errors that Ratis logs in normal operation: about requests that reach a
- * closing replica. With {@code FLOTILLA_LOG_RAFT=INFO} it drops nothing. Installed by logback.xml.
- * Stateless.
+ * closing replica, and about a rebuild that has logged its own reason. With {@code
+ * FLOTILLA_LOG_RAFT=INFO} it drops nothing. Installed by logback.xml. Stateless.
  */
 public final class RatisLogFilter extends Filter<ILoggingEvent> {
   @Override
@@ -21,6 +21,7 @@ public final class RatisLogFilter extends Filter<ILoggingEvent> {
     IThrowableProxy fault = event.getThrowableProxy();
     boolean closing =
         fault != null && String.valueOf(fault.getMessage()).endsWith("current state is CLOSING");
-    return closing ? FilterReply.DENY : FilterReply.NEUTRAL;
+    boolean rebuild = event.getFormattedMessage().endsWith("could not be rebuilt yet");
+    return closing || rebuild ? FilterReply.DENY : FilterReply.NEUTRAL;
   }
 }

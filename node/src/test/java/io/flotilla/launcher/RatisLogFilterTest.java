@@ -17,6 +17,7 @@ class RatisLogFilterTest {
     "org.apache.ratis.Test, WARN, 1.aa: Failed appendEntries, current state is CLOSING, DENY",
     "org.apache.ratis.Test, WARN, 1.aa: Failed appendEntries, No space left on device, NEUTRAL",
     "org.apache.ratis.Test, INFO, 1.aa: Failed appendEntries, current state is CLOSING, NEUTRAL",
+    "org.apache.ratis.Test, WARN, Raft group 1000 could not be rebuilt yet, none, DENY",
     "io.flotilla.Test, WARN, topic orders failed, current state is CLOSING, NEUTRAL"
   })
   void onlyExpectedErrorsOfRatisAreDropped(

@@ -9,6 +9,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Replaces the Ratis 3.3.0 class of this name, which saves a replica's term and vote by a rename
@@ -25,13 +26,25 @@ public final class AtomicFileOutputStream extends FilterOutputStream {
 
   public static final String TMP_EXTENSION = ".tmp";
 
+  /**
+   * Ratis saves this file from several threads at once, so each write has its own temporary file.
+   */
+  private static final String MEMBERS = "raft-meta.conf";
+
+  private static final AtomicLong WRITES = new AtomicLong();
+
   private final File target;
   private final File temporary;
   private final FileChannel channel;
   private boolean closed;
 
   public AtomicFileOutputStream(File target) throws IOException {
-    this(target, getTemporaryFile(target));
+    this(
+        target,
+        getTemporaryFile(
+            target.getName().equals(MEMBERS)
+                ? new File(target + "." + WRITES.incrementAndGet())
+                : target));
   }
 
   public AtomicFileOutputStream(File target, File temporary) throws IOException {

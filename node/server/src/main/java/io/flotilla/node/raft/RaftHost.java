@@ -23,8 +23,10 @@ import io.flotilla.node.raft.group.ReplicaHealth;
 import io.flotilla.node.raft.history.DivergenceCheck;
 import io.flotilla.node.raft.interceptor.ApplyBacklogInterceptor;
 import io.flotilla.node.raft.interceptor.ClosedRaftGroupInterceptor;
+import io.flotilla.node.raft.interceptor.FlushedReplyInterceptor;
 import io.flotilla.node.raft.interceptor.HealthInterceptor;
 import io.flotilla.node.raft.interceptor.IdentityInterceptor;
+import io.flotilla.node.raft.interceptor.RebuildNoticeInterceptor;
 import io.flotilla.node.raft.interceptor.SenderInterceptor;
 import io.flotilla.node.raft.interceptor.VoteInterceptor;
 import io.flotilla.node.raft.ratis.RaftThreads;
@@ -43,6 +45,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
+import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.server.PeerClients;
 import org.apache.ratis.protocol.ClientId;
@@ -144,16 +147,7 @@ public final class RaftHost implements AutoCloseable {
               .setThreadGroup(new RaftThreads(peerId))
               .setStateMachineRegistry(id -> adapter(id, opener))
               .setProperties(properties)
-              .setParameters(
-                  RatisSettings.port(
-                      new IdentityInterceptor(identity, divergence, this::isOpen),
-                      closedGroups,
-                      new VoteInterceptor(this::server, listener::votesFrom),
-                      backlog,
-                      health,
-                      id -> DivisionState.flushedIndex(server(), id),
-                      leaderWatch.filter(),
-                      tls))
+              .setParameters(port())
               // The default option formats the storage, which would wipe an existing log.
               .setOption(RaftStorage.StartupOption.RECOVER)
               .build();
@@ -165,6 +159,20 @@ public final class RaftHost implements AutoCloseable {
     this.members = new RaftMembership(server, ids, clientId);
     this.removals = new RaftGroupRemovals(store, durableIndexes);
     this.checkpoints = new Checkpoints(config, store, adapters.values(), logPurge, removals);
+  }
+
+  private Parameters port() {
+    return RatisSettings.port(
+        tls,
+        leaderWatch.filter(),
+        new FlushedReplyInterceptor(id -> DivisionState.flushedIndex(server(), id)),
+        new RebuildNoticeInterceptor(
+            this::server, group -> RaftLogFiles.membersIndex(groups, group)),
+        backlog,
+        new VoteInterceptor(this::server, listener::votesFrom),
+        closedGroups,
+        health,
+        new IdentityInterceptor(identity, divergence, this::isOpen));
   }
 
   private StateMachineAdapter adapter(RaftGroupId id, LongFunction<StateMachine> opener) {

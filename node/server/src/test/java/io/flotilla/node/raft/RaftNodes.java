@@ -54,6 +54,9 @@ public final class RaftNodes implements AutoCloseable {
 
   public static final Duration SOON = Duration.ofSeconds(30);
 
+  /** Rebuilds wait while a test holds this lock. */
+  public final Object pulling = new Object();
+
   /** Counts its commands in the store; the outcome is the count. */
   private record Counter(long group, Duration takes, Object applying) implements StateMachine {
     @Override
@@ -214,7 +217,10 @@ public final class RaftNodes implements AutoCloseable {
 
   /** All that a peer has counted, and its history. */
   private void pull(String peerId, RebuildSource.Pull pull, RebuildSource.Sink sink) {
-    Node peer = open.get(Integer.parseInt(peerId.substring(0, peerId.indexOf('.'))));
+    Node peer;
+    synchronized (pulling) {
+      peer = open.get(Integer.parseInt(peerId.substring(0, peerId.indexOf('.'))));
+    }
     if (peer == null) {
       throw new RebuildSource.RebuildSourceException(peerId + " is closed");
     }

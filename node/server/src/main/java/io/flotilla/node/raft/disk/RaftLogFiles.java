@@ -74,14 +74,20 @@ public final class RaftLogFiles {
     }
   }
 
+  /** The index of that entry; -1 if there is none. */
+  public static long membersIndex(Path groups, long group) {
+    try {
+      return index(members(groups, group));
+    } catch (IOException e) {
+      throw new UncheckedIOException("the members of group " + group + " are damaged", e);
+    }
+  }
+
   /** Durably gives a closed group the {@link #members} of a peer, if they are newer. */
   public static void adoptMembers(Path groups, long group, ByteString entry) {
     try {
-      if (index(entry) > index(members(groups, group))) {
-        // Ratis may still be saving the members from the leader's request, in its temporary file.
-        Path file = membersFile(groups, group);
-        Path temporary = file.resolveSibling(MEMBERS + ".peer");
-        try (OutputStream out = new AtomicFileOutputStream(file.toFile(), temporary.toFile())) {
+      if (index(entry) > membersIndex(groups, group)) {
+        try (OutputStream out = new AtomicFileOutputStream(membersFile(groups, group).toFile())) {
           entry.writeTo(out);
         }
       }

@@ -108,8 +108,7 @@ public final class FlotillaRpc implements RpcType {
    * a leaving member can have the longest log after a crash. It then votes for no candidate, and
    * Ratis does not let it become one.
    *
-   * <p>A follower that is being rebuilt is polled ten times a second. Ratis polls without a pause,
-   * and the follower syncs a file each time.
+   * <p>A follower that is being rebuilt is polled ten times a second. Ratis polls without a pause.
    *
    * <p>An appender whose stream broke waits until it has something to send. In Ratis it spins until
    * the next heartbeat is due, in every group, just when leaders have to be elected. While the

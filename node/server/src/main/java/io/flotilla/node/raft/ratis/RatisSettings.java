@@ -1,25 +1,18 @@
 package io.flotilla.node.raft.ratis;
 
 import io.flotilla.node.config.RaftConfig;
-import io.flotilla.node.raft.interceptor.ApplyBacklogInterceptor;
-import io.flotilla.node.raft.interceptor.ClosedRaftGroupInterceptor;
-import io.flotilla.node.raft.interceptor.FlushedReplyInterceptor;
-import io.flotilla.node.raft.interceptor.HealthInterceptor;
-import io.flotilla.node.raft.interceptor.IdentityInterceptor;
 import io.flotilla.node.raft.interceptor.PeerServiceInterceptor;
-import io.flotilla.node.raft.interceptor.VoteInterceptor;
 import java.io.File;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
-import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerTransportFilter;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.util.SizeInBytes;
@@ -195,32 +188,17 @@ public final class RatisSettings {
   /**
    * Configures the Raft port's interceptors and encryption.
    *
-   * @param closed groups that are being closed or opened
-   * @param votes decides which replicas vote
-   * @param backlog limits the entries that wait to be applied
-   * @param flushed the index up to which a group's log is on disk; negative when it is not open
    * @param connections notified when connections open and close
+   * @param interceptors the last one sees a request first
    */
   public static Parameters port(
-      IdentityInterceptor identity,
-      ClosedRaftGroupInterceptor closed,
-      VoteInterceptor votes,
-      ApplyBacklogInterceptor backlog,
-      HealthInterceptor health,
-      ToLongFunction<RaftGroupId> flushed,
-      ServerTransportFilter connections,
-      RaftTls tls) {
+      RaftTls tls, ServerTransportFilter connections, ServerInterceptor... interceptors) {
     return port(
         tls,
-        builder ->
-            builder
-                .intercept(new FlushedReplyInterceptor(flushed))
-                .intercept(backlog)
-                .intercept(votes)
-                .intercept(closed)
-                .intercept(health)
-                .intercept(identity)
-                .addTransportFilter(connections));
+        builder -> {
+          List.of(interceptors).forEach(builder::intercept);
+          return builder.addTransportFilter(connections);
+        });
   }
 
   /** Configures a port that serves only other members. */

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.node.raft.RaftNodes;
 import io.flotilla.node.raft.Replica;
+import java.io.File;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -58,7 +59,18 @@ class PurgedLogTest {
       nodes.open(other, "aa");
       assertThat(nodes.count()).isEqualTo(SOME + 2);
 
-      RaftNodes.Node back = nodes.open(away, "aa");
+      RaftNodes.Node back;
+      synchronized (nodes.pulling) {
+        back = nodes.open(away, "aa");
+        Path groups = nodes.dir(away).resolve("raft/groups");
+        File members = nodes.log(away).resolve("raft-meta.conf").toFile();
+        await("the leader's repeated requests do not rewrite the members")
+            .atMost(RaftNodes.SOON)
+            .until(
+                () ->
+                    RaftLogFiles.membersIndex(groups, RaftNodes.GROUP) > SOME
+                        && System.currentTimeMillis() - members.lastModified() > 1_000);
+      }
 
       await().atMost(RaftNodes.SOON).until(() -> back.counted() == SOME + 2);
     }

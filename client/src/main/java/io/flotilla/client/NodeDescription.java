@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * @param degradedReason why it should lead nothing, such as a slow disk; empty: it is not degraded.
  *     Reported only if replicas were requested
  * @param mark what {@link Admin#markNode} has set
+ * @param catchingUp one of its followers lacks what was committed five seconds ago, or knows no
+ *     leader. Reported only if replicas were requested
  */
 public record NodeDescription(
     int nodeId,
@@ -51,7 +53,8 @@ public record NodeDescription(
     List<KafkaAddress> kafkaAddresses,
     boolean kafkaAwaitsUpgrade,
     String degradedReason,
-    Mark mark) {
+    Mark mark,
+    boolean catchingUp) {
 
   public NodeDescription {
     kafkaAddresses = List.copyOf(kafkaAddresses);
@@ -95,7 +98,8 @@ public record NodeDescription(
         List.of(),
         false,
         "",
-        Mark.AUTO);
+        Mark.AUTO,
+        false);
   }
 
   /**

@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -110,6 +111,28 @@ class DegradedNodeTest {
     try (Workload workload = start()) {
       assertStubsAreServedBy(
           degradeMetadataLeader(workload, node -> cluster.disk(node).freeze(), "disk hangs"));
+      finish(workload);
+    }
+  }
+
+  @Test
+  @Tag("campaign")
+  void aRollingRestartWaitsForAHungNode() throws IOException {
+    try (Workload workload = start()) {
+      int other =
+          degradeMetadataLeader(workload, node -> cluster.syncs(node).hang(), "disk hangs") % 3 + 1;
+      Script.Result health =
+          Script.in(NodeProcess.home())
+              .run(SOON, "./flotilla", "--server", cluster.server(other), "cluster", "health");
+      assertThat(health.output()).contains("not healthy");
+
+      var stopped = CompletableFuture.runAsync(() -> cluster.terminate(other));
+      Await.until("it stays", SOON, () -> logs().contains("delaying shutdown"));
+      workload.awaitAcknowledged(RATE, SOON);
+
+      cluster.ids().forEach(node -> cluster.syncs(node).heal());
+      stopped.join();
+      cluster.start(other);
       finish(workload);
     }
   }

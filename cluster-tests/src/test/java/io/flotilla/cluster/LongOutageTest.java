@@ -23,6 +23,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -88,6 +89,7 @@ class LongOutageTest {
     cluster.start(AWAY);
     ClusterOperation running =
         awaitOperation(one -> one.replicaBytes() < 60 * MIB && !one.timeLeft().isZero());
+    assertThat(flotilla("cluster", "health").output()).contains("on node 3 is", "events behind");
     cluster.restart(AWAY);
     Await.until("most is copied", SOON, () -> received() - before > 60 * MIB);
     cluster.restart(cluster.awaitLeader("orders", 0));
@@ -120,6 +122,30 @@ class LongOutageTest {
         });
 
     assertEqual();
+  }
+
+  @Test
+  @Tag("campaign")
+  void aCopyThatWritersWaitForHasNoRateLimit() throws IOException {
+    cluster.createTopic("orders", 1);
+    cluster.awaitCaughtUp();
+    cluster.terminate(AWAY);
+    publish(150);
+    awaitPurged();
+    long before = received();
+    cluster.start(AWAY);
+    Await.until("the copy runs", SOON, () -> received() - before > 5 * MIB);
+
+    cluster.kill(1);
+    publish(1);
+
+    cluster.start(1);
+    assertEqual();
+    assertThat(
+            Pattern.compile("rebuild is complete .* MB=15\\d.* MB/s=(\\d+)")
+                .matcher(Files.readString(cluster.node(AWAY).log()))
+                .results())
+        .anyMatch(rate -> Integer.parseInt(rate.group(1)) > 5);
   }
 
   @Test

@@ -21,7 +21,7 @@ public enum Check {
   NODE_DEGRADED(
       "NodeDegraded",
       true,
-      "repair its disk or network, or drain it; leaderships return by themselves."
+      "if the fault lasts, repair the node or drain it; leaderships return by themselves."
           + " To override: flotilla node mark"),
   METADATA_LEADERLESS(
       "MetadataLeaderless",
@@ -54,14 +54,16 @@ public enum Check {
   UNDER_REPLICATED(
       "UnderReplicated",
       true,
-      "start the node that is down, or wait for the rebuild; one more failure may stop these"
-          + " partitions"),
+      "start the node that is down, or wait for the rebuild (flotilla operation watch); one more"
+          + " failure may stop these partitions"),
   REPLICAS_STUCK(
       "ReplicasStuck",
       false,
       "bring back the named node, free its disk, or add a node; more: flotilla operation list"),
   FOLLOWERS_BEHIND(
-      "FollowersBehind", false, "look at that node's disk and processor; if it catches up, wait"),
+      "FollowersBehind",
+      false,
+      "wait if it catches up (flotilla operation watch); else look at its disk and processor"),
   DISK_FULL_SOON(
       "DiskFullSoon",
       true,

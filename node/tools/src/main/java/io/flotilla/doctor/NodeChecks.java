@@ -71,7 +71,10 @@ public final class NodeChecks {
                 + " is degraded, and leads "
                 + DisplayFormat.count(node.leaderCount(), "partition")
                 + ": "
-                + DisplayFormat.printable(node.degradedReason()));
+                + DisplayFormat.printable(node.degradedReason())
+                + (node.mark() == NodeDescription.Mark.DEGRADED
+                    ? "; to undo the mark: flotilla node mark " + node.nodeId() + " auto"
+                    : ""));
       } else if (node.mark() == NodeDescription.Mark.HEALTHY) {
         ok.append("; ").append(name(node)).append(" is marked as healthy, and not checked");
       }

@@ -1,6 +1,7 @@
 package io.flotilla.doctor;
 
 import io.flotilla.client.ClusterDescription;
+import io.flotilla.client.NodeDescription;
 import io.flotilla.client.ReplicaDescription;
 import io.flotilla.client.ReplicaDescription.Role;
 import io.flotilla.client.TopicPartition;
@@ -115,8 +116,14 @@ public final class ReplicaChecks {
 
   private static Finding behind(ClusterDescription cluster, String seen) {
     Finding.Collector found = new Finding.Collector(Check.FOLLOWERS_BEHIND);
+    // A few large events, or a few in each of many partitions, can take long to arrive.
+    List<Integer> catchingUp =
+        cluster.nodes().stream()
+            .filter(NodeDescription::catchingUp)
+            .map(NodeDescription::nodeId)
+            .toList();
     for (ReplicaDescription replica : cluster.replicas()) {
-      if (replica.lagEvents() >= BEHIND_WARN) {
+      if (replica.lagEvents() >= (catchingUp.contains(replica.nodeId()) ? 1 : BEHIND_WARN)) {
         found.warn(
             name(replica) + " is " + DisplayFormat.count(replica.lagEvents(), "event") + " behind");
       }

@@ -208,7 +208,8 @@ public final class Wire {
         node.getDegradedReason(),
         !node.hasMarkedDegraded()
             ? Mark.AUTO
-            : node.getMarkedDegraded() ? Mark.DEGRADED : Mark.HEALTHY);
+            : node.getMarkedDegraded() ? Mark.DEGRADED : Mark.HEALTHY,
+        node.getCatchingUp());
   }
 
   private static NodeDescription.@Nullable Load load(Node node) {

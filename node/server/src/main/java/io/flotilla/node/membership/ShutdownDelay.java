@@ -172,6 +172,7 @@ public final class ShutdownDelay {
    */
   private boolean stays(HelloResponse other) {
     return other.getSettled()
+        && !router.conditions().hangs(other.getNodeId())
         && !other.getStopping()
         && (!other.getLeaving() || other.getNodeId() > router.nodeId() || !readiness.isSettled());
   }

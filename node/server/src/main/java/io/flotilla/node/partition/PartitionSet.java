@@ -230,6 +230,11 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     return nodeInFlight.used();
   }
 
+  /** Whether a follower on this node lags by seconds, or knows no leader. */
+  public boolean isCatchingUp() {
+    return groups().stream().anyMatch(Replica::isCatchingUp);
+  }
+
   /** The open partitions. */
   public List<Partition> partitions() {
     return List.copyOf(open.values());

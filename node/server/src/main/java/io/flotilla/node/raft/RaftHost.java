@@ -126,7 +126,8 @@ public final class RaftHost implements AutoCloseable {
         new RaftGroupLifecycle(this::server, clientId, ids, closedGroups, replicas::get);
     this.groups = RatisSettings.groups(dir.toFile()).toPath();
     this.rebuildSwitch = new RebuildSwitch(store, groups, lifecycle, listener);
-    this.rebuilds = new Rebuilds(config, store, rebuildSwitch, listener, this::isQuarantined);
+    this.rebuilds =
+        new Rebuilds(config, store, rebuildSwitch, listener, conditions, this::isQuarantined);
     this.logPurge = new LogPurge(config, listener, replicas.values(), rebuildSwitch);
     this.quarantine = new Quarantine(replicas::get, this::applied, logPurge, rebuilds, listener);
 

@@ -17,7 +17,6 @@ import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.CopyPlan;
 import io.flotilla.proto.state.v1.CopyPosition;
 import io.flotilla.proto.state.v1.PartitionPlan;
-import io.flotilla.task.ByteRateLimiter;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -55,13 +54,19 @@ final class Rebuild implements RebuildSource.Sink {
     void take(long bytes, boolean reserved);
   }
 
+  /** The rate limit. */
+  interface Pace {
+    /** Waits until so many bytes may be copied. */
+    void take(long bytes) throws InterruptedException;
+  }
+
   private final long group;
   private final long minIndex;
   private final View store;
   private final Staging staging;
   private final EventCopy events;
   private final Space space;
-  private final ByteRateLimiter pace;
+  private final Pace pace;
   private final long started = System.nanoTime();
   private long token;
   private Applied at = Applied.NONE;
@@ -94,7 +99,7 @@ final class Rebuild implements RebuildSource.Sink {
       Staging staging,
       EventCopy events,
       Space space,
-      ByteRateLimiter pace) {
+      Pace pace) {
     this.store = store;
     this.events = events;
     this.space = space;

@@ -8,6 +8,7 @@ import io.flotilla.node.core.log.EventCopy;
 import io.flotilla.node.core.log.LogStaging;
 import io.flotilla.node.core.metadata.MetadataStaging;
 import io.flotilla.node.raft.disk.AppliedRow;
+import io.flotilla.node.raft.group.NodeConditions;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftListener;
 import io.flotilla.node.raft.group.RebuildSource;
@@ -64,6 +65,7 @@ public final class Rebuilds implements AutoCloseable {
   private final Store store;
   private final RaftListener listener;
   private final LongPredicate quarantined;
+  private final NodeConditions conditions;
   private final Duration patience;
   private final RebuildSwitch rebuildSwitch;
   private final CountDownLatch closed = new CountDownLatch(1);
@@ -86,7 +88,9 @@ public final class Rebuilds implements AutoCloseable {
       Store store,
       RebuildSwitch rebuildSwitch,
       RaftListener listener,
+      NodeConditions conditions,
       LongPredicate quarantined) {
+    this.conditions = conditions;
     this.listener = listener;
     this.quarantined = quarantined;
     this.patience = config.checkpointInterval().multipliedBy(2);
@@ -288,7 +292,8 @@ public final class Rebuilds implements AutoCloseable {
                 : new LogStaging(group, store, events));
     long minIndex =
         Math.max(attempt.minIndex, events.isDamaged() ? 0 : AppliedRow.of(store, group).index());
-    Rebuild rebuild = new Rebuild(group, minIndex, store, staging, events, attempt.space, pace);
+    Rebuild rebuild =
+        new Rebuild(group, minIndex, store, staging, events, attempt.space, pace(attempt));
     boolean switched = false;
     try {
       Applied at = pull(rebuild, from, attempt.peers);
@@ -301,6 +306,15 @@ public final class Rebuilds implements AutoCloseable {
         staging.clear();
       }
     }
+  }
+
+  /** While the group has no majority without this replica, its writers wait for the copy. */
+  private Rebuild.Pace pace(Attempt attempt) {
+    return bytes -> {
+      if (!conditions.lackMajority(attempt.peers)) {
+        pace.take(bytes);
+      }
+    };
   }
 
   /** Fetches the rows. Only this phase may be interrupted, never the switch. */

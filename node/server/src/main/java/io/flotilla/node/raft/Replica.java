@@ -45,6 +45,10 @@ import org.slf4j.LoggerFactory;
 public final class Replica {
 
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
+
+  /** A node that has just started applies so many small entries in under a second. */
+  private static final int UNAPPLIED_ENTRIES_MAX = 512;
+
   public static final long BEHIND_ENTRIES_MAX = 16;
   private static final int SILENT_TIMEOUTS_MAX = 4;
 
@@ -258,9 +262,14 @@ public final class Replica {
   /** Entries that are committed, as far as this replica knows, and not yet applied here. */
   public long behindEntries() {
     RaftServer.Division division = division();
-    return division == null
-        ? 0
-        : Math.max(0, division.getRaftLog().getLastCommittedIndex() - lastApplied());
+    try {
+      return division == null
+          ? 0
+          : Math.max(0, division.getRaftLog().getLastCommittedIndex() - lastApplied());
+    } catch (IllegalStateException e) {
+      LOG.trace("the log is not open yet raftGroup={}", group, e);
+      return 0;
+    }
   }
 
   /** The peer to which this replica is transferring its leadership; empty if there is none. */
@@ -332,6 +341,23 @@ public final class Replica {
 
   public ReplicaHealth health() {
     return health;
+  }
+
+  /**
+   * Whether another replica should lead rather than this one. A new leader takes no write until it
+   * has applied its whole log, and the old leader knows only how much of the log has arrived.
+   */
+  public boolean isUnfitToLead() {
+    return isQuarantined() || behindEntries() > UNAPPLIED_ENTRIES_MAX;
+  }
+
+  /** Whether this is a follower that lags by seconds, or that knows no leader to compare with. */
+  public boolean isCatchingUp() {
+    RaftGroupStatus now = status();
+    return (now.role() == Role.FOLLOWER || now.role() == Role.CANDIDATE)
+        && (now.leaderPeer().isEmpty()
+            || health.hearsNoLeader()
+            || health.lags(now.appliedIndex()));
   }
 
   /** Whether readers should go to the leader instead. */

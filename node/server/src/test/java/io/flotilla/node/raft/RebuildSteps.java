@@ -58,7 +58,7 @@ public final class RebuildSteps {
             new HashSet<>(),
             new LongAdder(),
             Duration.ZERO);
-    return new Rebuild(group, minIndex, store, staging, events, space, pace)
+    return new Rebuild(group, minIndex, store, staging, events, space, pace::take)
         .pull(source, List.of("peer"));
   }
 

@@ -200,7 +200,8 @@ final class DiagnosisTest {
             addresses,
             awaitsUpgrade,
             "",
-            NodeDescription.Mark.AUTO));
+            NodeDescription.Mark.AUTO,
+            false));
   }
 
   @Test

@@ -147,6 +147,7 @@ public final class Descriptions {
         .setOpenFilesMax(response.getOpenFilesMax())
         .setElections(response.getElections())
         .setLeaderships(response.getLeaderships())
+        .setCatchingUp(response.getCatchingUp())
         .setKafkaAwaitsUpgrade(response.getKafkaAwaitsUpgrade())
         .setConsoleAddress(response.getConsoleAddress())
         .setClockAheadMs(reported.clockAheadMs())

@@ -66,6 +66,7 @@ public record SelfDescription(
             .setReplicaMax(partitions.limits().maxPerNode())
             .setElections(facts.elections().getAsLong())
             .setLeaderships(facts.leaderships().getAsLong())
+            .setCatchingUp(partitions.isCatchingUp())
             .setKafkaAwaitsUpgrade(
                 facts.hasKafkaPort() && router.image().featureLevel() < MetadataLimits.KAFKA_LEVEL)
             .setConsoleAddress(facts.consoleAddress());

@@ -49,6 +49,20 @@ public final class NodeConditions {
     return of(NodeIdentity.nodeIdOf(peerId));
   }
 
+  /** Whether a node's disk hangs, so that it counts for no majority although it answers. */
+  public boolean hangs(int node) {
+    return of(node).getCondition() == Condition.CONDITION_HUNG_DISK;
+  }
+
+  /** Whether some of a group's other members work, but too few to commit without this node. */
+  public boolean lackMajority(List<String> peers) {
+    long working =
+        peers.stream()
+            .filter(peer -> of(peer).getConditionValue() < Condition.CONDITION_HUNG_DISK_VALUE)
+            .count();
+    return working > 0 && 2 * working <= peers.size();
+  }
+
   public boolean isDegraded() {
     return own.getCondition() != Condition.CONDITION_UNSPECIFIED;
   }

@@ -67,6 +67,11 @@ public final class ReplicaHealth {
     heardNanos = time.nanos();
   }
 
+  /** Whether a replica with this applied index lacks what was committed seconds ago. */
+  public boolean lags(long applied) {
+    return Math.max(0, applied) < dueIndex;
+  }
+
   /** Whether no leader has called for so long that this replica may lag without knowing it. */
   public boolean hearsNoLeader() {
     return time.nanos() - heardNanos > LAG_NANOS_MAX;
@@ -82,7 +87,7 @@ public final class ReplicaHealth {
   /** Whether this replica lags or its disk is slow, and a leader elsewhere can serve instead. */
   public boolean isStale(long applied, Supplier<RaftGroupStatus> state) {
     int own = conditions.own().getConditionValue();
-    boolean lags = Math.max(0, applied) < dueIndex;
+    boolean lags = lags(applied);
     boolean cutOff = conditions.own().getLacksLeader() && hearsNoLeader();
     if (!lags && !cutOff && own < Condition.CONDITION_SLOW_DISK_VALUE) {
       return false;

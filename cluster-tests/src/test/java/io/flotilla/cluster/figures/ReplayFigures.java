@@ -22,10 +22,13 @@ import java.util.concurrent.TimeUnit;
  */
 record ReplayFigures(TestCluster cluster) {
 
-  private static final int PRODUCERS = Integer.getInteger("figures.producers", 12);
+  private static final int PRODUCERS = Integer.getInteger("figures.producers", 64);
   private static final int EVENT_BYTES = Integer.getInteger("figures.event-bytes", 100);
   private static final int AWAY_SECONDS = Integer.getInteger("figures.away-seconds", 60);
-  private static final int WARM_UP_SECONDS = 20;
+
+  /** New nodes reach a fraction of their greatest rate, which would make the replay short. */
+  private static final int WARM_UP_SECONDS = Integer.getInteger("figures.warm-up-seconds", 120);
+
   private static final int MEASURED_SECONDS = 5;
   private static final int AWAY = 3;
 

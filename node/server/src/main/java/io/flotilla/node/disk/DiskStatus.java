@@ -29,9 +29,17 @@ public record DiskStatus(
     return new DiskStatus(state, freeBytes, totalBytes, rejectBelow, bytes);
   }
 
-  /** Whether half of the space is gone that was left when the disk began to count as full. */
-  public boolean isNearlyExhausted() {
-    return freeBytes < rejectBelow / 3;
+  /**
+   * Whether a replay of the Raft log must pause. It does so well before publishing would be
+   * refused. But one that can end within half of the remaining space goes on, because it may bring
+   * the deletion that frees the disk.
+   *
+   * @param unwrittenBytes what has arrived, and what the store has yet to write
+   * @param missingBytes what has yet to arrive
+   */
+  public boolean pausesReplay(long unwrittenBytes, long missingBytes) {
+    long free = freeBytes - unwrittenBytes;
+    return free < rejectBelow / 2 * 3 && free - missingBytes < rejectBelow / 2;
   }
 
   /** Maps free disk space to a state, with hysteresis, so that a disk at a limit does not flap. */

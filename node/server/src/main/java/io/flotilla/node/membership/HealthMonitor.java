@@ -127,8 +127,8 @@ public final class HealthMonitor implements AutoCloseable {
     report.setLacksLeader(
         replicas.stream().anyMatch(one -> !one.isLeader() && one.health().hearsNoLeader()));
     replicas.stream()
-        .filter(Replica::isQuarantined)
-        .forEach(replica -> report.addQuarantinedGroups(replica.group()));
+        .filter(Replica::isUnfitToLead)
+        .forEach(replica -> report.addUnfitGroups(replica.group()));
     router.conditions().update(report.build(), others);
     redirectOnce();
   }

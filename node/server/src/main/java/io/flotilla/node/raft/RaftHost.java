@@ -136,7 +136,8 @@ public final class RaftHost implements AutoCloseable {
         new ApplyBacklogInterceptor(
             id -> isOpen(id) ? DivisionState.progress(server(), id) : null,
             () -> RatisSettings.segmentBytes(config, replicas.size()),
-            () -> listener.disk().isNearlyExhausted());
+            (unapplied, missing) ->
+                listener.disk().pausesReplay(unapplied + store.bytesSinceFlush(), missing));
     rebuilds.dropLeftovers();
     SingleCopyRecovery.finish(groups, store, peerId);
     RaftLogFiles.finishDiscards(store, groups);

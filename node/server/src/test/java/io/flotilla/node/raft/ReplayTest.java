@@ -61,6 +61,29 @@ class ReplayTest {
     }
   }
 
+  /**
+   * A leader hands over to a follower whose log is complete. Writes then wait until it is applied.
+   */
+  @Test
+  void aNodeThatHasNotAppliedItsReplayDoesNotCountAsCaughtUp() throws Exception {
+    try (RaftNodes nodes = new RaftNodes(folder, 3, RaftConfig.defaults(), Duration.ZERO)) {
+      int away = stopFollower(nodes);
+      append(nodes, 3_000, 1);
+      Replica leader = Objects.requireNonNull(nodes.node(nodes.leader()).host.replica(GROUP));
+      Node back = nodes.open(away, "aa");
+
+      synchronized (back.applying) {
+        await().atMost(SOON).until(() -> back.log().getNextIndex() > 256);
+        await()
+            .during(Duration.ofSeconds(1))
+            .atMost(SOON)
+            .until(() -> back.log().getNextIndex() < back.counted() + 1_000);
+      }
+
+      await().atMost(SOON).until(() -> leader.isCaughtUp(away + ".aa"));
+    }
+  }
+
   /** The pause is longer than the timeout of the requests that wait meanwhile. */
   @Test
   @Tag("campaign")

@@ -123,7 +123,7 @@ public final class ReplicaHealth {
   /** How unfit a member is to lead; 0 if it is fit. See {@link Condition}. */
   public int unfitness(String peer) {
     var health = conditions.of(peer);
-    return health.getQuarantinedGroupsList().contains(group)
+    return health.getUnfitGroupsList().contains(group)
         ? Math.max(Condition.CONDITION_SLOW_DISK_VALUE, health.getConditionValue())
         : health.getConditionValue();
   }

@@ -8,9 +8,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -30,6 +30,10 @@ import org.jspecify.annotations.Nullable;
  * leader's stream while too many of its bytes wait to be applied. Heartbeats have their own stream,
  * and continue.
  *
+ * <p>Entries that the others have committed already arrive only as fast as they are applied. If the
+ * log caught up first, each new entry would come in its own request, and take processor time from
+ * applying.
+ *
  * <p>It also pauses a replay before it fills the disk. Other entries pass, because they may delete
  * events. Thread-safe.
  */
@@ -41,32 +45,40 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
   /** About the heap that an entry takes besides its bytes. */
   private static final int ENTRY_OVERHEAD_BYTES = 512;
 
+  private static final int UNAPPLIED_ENTRIES_MAX = 256;
+
   /** A request is part of a replay if it is this large, and this far behind the commit index. */
-  private static final int REPLAY_BYTES_MIN = 32 << 10;
+  private static final int REPLAY_BYTES_MIN = 8 << 10;
 
   private static final int REPLAY_ENTRIES_MIN = 32;
 
+  /** A replay that lacks less, such as that of the metadata, does not wait for the others. */
+  private static final long SHORT_REPLAY_BYTES = 4 << 20;
+
   private final LongAdder received = new LongAdder();
-  private final Set<RaftGroupId> outOfRoom = ConcurrentHashMap.newKeySet();
-  private final BooleanSupplier noRoom;
+  private final Set<Backlog> replays = ConcurrentHashMap.newKeySet();
+  private final Room room;
   private final Function<RaftGroupId, @Nullable Progress> progress;
   private final LongSupplier bytesMax;
 
   /** The indexes of a replica's last applied and last committed entries. */
   public record Progress(long applied, long committed) {}
 
+  /** The disk space for replays. */
+  public interface Room {
+    /** Takes the bytes of all replays: those that wait to be applied, and those still to come. */
+    boolean isLacking(long unappliedBytes, long missingBytes);
+  }
+
   /**
    * @param progress of a group's local replica; null if it is not open
    * @param bytesMax the unapplied bytes of one stream above which it is paused
-   * @param noRoom whether the disk is too full for a replay
    */
   public ApplyBacklogInterceptor(
-      Function<RaftGroupId, @Nullable Progress> progress,
-      LongSupplier bytesMax,
-      BooleanSupplier noRoom) {
+      Function<RaftGroupId, @Nullable Progress> progress, LongSupplier bytesMax, Room room) {
     this.progress = progress;
     this.bytesMax = bytesMax;
-    this.noRoom = noRoom;
+    this.room = room;
   }
 
   /** The bytes of all entries that have arrived, repeated ones included. */
@@ -74,9 +86,9 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
     return received.sum();
   }
 
-  /** Whether a group's replay has waited for disk space since the last call, and still lacks it. */
+  /** Whether a group's replay waits for disk space. */
   public boolean lacksRoom(RaftGroupId group) {
-    return outOfRoom.remove(group) && noRoom.getAsBoolean();
+    return replays.stream().anyMatch(replay -> replay.lacksRoom && group.equals(replay.group));
   }
 
   @Override
@@ -103,16 +115,33 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
         }
         super.onMessage(message);
       }
+
+      @Override
+      public void onCancel() {
+        replays.remove(backlog);
+        super.onCancel();
+      }
+
+      @Override
+      public void onComplete() {
+        replays.remove(backlog);
+        super.onComplete();
+      }
     };
   }
 
   /** The entries that one stream has delivered, and that are not applied yet. */
   private final class Backlog {
     private final NavigableMap<Long, Integer> sizeByIndex = new TreeMap<>();
-    private long bytes;
-    private boolean replays;
+    private volatile long bytes;
+    private volatile long missingBytes;
+    private volatile boolean lacksRoom;
     private long committed;
-    private @Nullable RaftGroupId group;
+
+    /** Whether the last request began with a committed entry. */
+    private boolean late;
+
+    private volatile @Nullable RaftGroupId group;
 
     synchronized void add(AppendEntriesRequestProto append) {
       group = ProtoUtils.toRaftGroupId(append.getServerRequest().getRaftGroupId());
@@ -129,25 +158,44 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
               .mapToLong(CommitInfoProto::getCommitIndex)
               .max()
               .orElse(0);
-      replays =
-          append.getSerializedSize() >= REPLAY_BYTES_MIN
-              && committed - sizeByIndex.lastKey() >= REPLAY_ENTRIES_MIN;
+      late = committed >= append.getEntries(0).getIndex();
+      long missing = committed - sizeByIndex.lastKey();
+      missingBytes = Math.max(0, missing) * (append.getSerializedSize() / append.getEntriesCount());
+      if (append.getSerializedSize() >= REPLAY_BYTES_MIN && missing >= REPLAY_ENTRIES_MIN) {
+        replays.add(this);
+      } else {
+        replays.remove(this);
+      }
     }
 
     synchronized boolean isFull() {
       Progress now = group == null ? null : progress.apply(group);
       if (now == null) {
+        lacksRoom = false;
         return false;
       }
       forget(sizeByIndex.headMap(now.applied(), true));
-      // A rebuild may have overtaken the replay.
-      if (replays && now.applied() < committed && noRoom.getAsBoolean()) {
-        outOfRoom.add(group);
+      if (now.applied() >= committed) { // A rebuild may have overtaken the replay.
+        replays.remove(this);
+      }
+      lacksRoom =
+          replays.contains(this)
+              && room.isLacking(
+                  sum(replay -> replay.bytes),
+                  missingBytes < SHORT_REPLAY_BYTES
+                      ? missingBytes
+                      : sum(replay -> replay.missingBytes));
+      if (lacksRoom) {
         return true;
       }
-      outOfRoom.remove(group);
       // With nothing to apply, the replica needs the next message for its commit index.
-      return bytes > bytesMax.getAsLong() && now.applied() < now.committed();
+      long unapplied = now.committed() - now.applied();
+      return (bytes > bytesMax.getAsLong() && unapplied > 0)
+          || (late && unapplied > UNAPPLIED_ENTRIES_MAX);
+    }
+
+    private long sum(ToLongFunction<Backlog> size) {
+      return replays.stream().mapToLong(size).sum();
     }
 
     private void forget(NavigableMap<Long, Integer> entries) {

@@ -118,6 +118,9 @@ public final class FlotillaRpc implements RpcType {
    * <p>Heartbeats continue while a follower reads no entries; see {@link ApplyBacklogInterceptor}.
    * Ratis would wait for the full stream, and send nothing else.
    *
+   * <p>A follower with too many unanswered requests gets only heartbeats that are due. Ratis sends
+   * it one for each new entry, which slows a replay.
+   *
    * <p>A wake-up is not lost when the appender is not waiting yet; see {@link WakeupSignal}.
    */
   private static final class Appender extends GrpcLogAppender {
@@ -217,6 +220,9 @@ public final class FlotillaRpc implements RpcType {
     @Override
     public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(
         long callId, boolean heartbeat) throws RaftLogIOException {
+      if (heartbeat && hasPendingDataRequests() && getHeartbeatWaitTimeMs() > 0) {
+        return null;
+      }
       long committed = getRaftLog().getLastCommittedIndex();
       // While entries are unacknowledged, a heartbeat does not advance the follower's commit index.
       boolean confirmed = !hasPendingDataRequests();

@@ -79,6 +79,8 @@ public final class RatisSettings {
     // Also limits entry size. A larger entry makes the leader step down, so sizes are checked
     // first.
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(p, SizeInBytes.valueOf(entry));
+    // A follower can pause a replay only between requests.
+    RaftServerConfigKeys.Log.Appender.setBufferElementLimit(p, 256);
     // Segments cached per group besides the open one. Older ones are reread when needed.
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(p, 1);
     RaftServerConfigKeys.Log.setQueueElementLimit(p, 1024);

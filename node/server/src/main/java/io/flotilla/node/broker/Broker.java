@@ -179,7 +179,9 @@ public final class Broker {
     publish = new PublishApi(router, onDemand, settings, meters, traces);
     read = new ReadApi(router, settings, traces);
     timer = new ScheduleTimer(grouping.partitions(), router::image, grouping.time()::dueMs);
-    leaderSchedules = new LeaderSchedules(router, new ScheduleProposer(timer), settings.limits());
+    leaderSchedules =
+        new LeaderSchedules(
+            router, new ScheduleProposer(timer), settings.limits(), grouping.time()::lagMs);
     schedule = new ScheduleApi(onDemand, pages, leaderSchedules);
     recordPublish = new RecordPublishApi(publish);
     recordRead = new RecordReadApi(router, settings);

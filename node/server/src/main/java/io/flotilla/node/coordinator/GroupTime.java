@@ -16,6 +16,9 @@ public final class GroupTime implements Time {
 
   private static final long NANOS_A_MILLI = 1_000_000;
 
+  /** A larger difference comes from a wrong clock, not from a slow report. */
+  private static final long LAG_MS_MAX = 5_000;
+
   private record Agreed(long ms, long nanos, boolean alone) {}
 
   private final TrustedTime trusted;
@@ -45,6 +48,17 @@ public final class GroupTime implements Time {
     return last == null
         ? OptionalLong.empty()
         : OptionalLong.of(last.alone ? trusted.here() : unixMs());
+  }
+
+  /**
+   * By how many milliseconds {@link #dueMs} may be behind, because the other nodes' reports were
+   * slow to arrive. It jumps ahead by that much when they are fast again, which would shorten a
+   * delay.
+   */
+  public long lagMs() {
+    long here = trusted.here();
+    long lag = here - dueMs().orElse(here);
+    return lag > 0 && lag <= LAG_MS_MAX ? lag : 0;
   }
 
   @Override

@@ -39,6 +39,17 @@ class GroupTimeTest {
   }
 
   @Test
+  void slowReportsCountAsLagButAWrongClockDoesNot() {
+    others.putAll(Map.of(2, NOW - 400, 3, NOW - 700));
+    GroupTime time = time();
+    time.agree(NODES);
+    assertThat(time.lagMs()).isEqualTo(400);
+
+    here.setUnixMs(NOW + WEEK.toMillis());
+    assertThat(time.lagMs()).isZero();
+  }
+
+  @Test
   void noTimeIsAgreedUntilAMajorityHasReportedItsClock() {
     others.clear();
     GroupTime time = time();

@@ -24,12 +24,16 @@ import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 
 /**
  * The part of the calls for scheduled events that runs on a partition's leader, for this node's
  * clients and for other nodes. Thread-safe.
+ *
+ * @param clockLagMs by how much the clock for due times may be behind; delays are that much longer
  */
-public record LeaderSchedules(Router router, ScheduleProposer proposer, BatchLimits limits) {
+public record LeaderSchedules(
+    Router router, ScheduleProposer proposer, BatchLimits limits, LongSupplier clockLagMs) {
 
   /** Commits a command on the partition's leader, here or elsewhere. Makes one attempt. */
   CompletableFuture<ScheduleOutcome> propose(
@@ -64,7 +68,8 @@ public record LeaderSchedules(Router router, ScheduleProposer proposer, BatchLim
       return request.getCommand();
     }
     ScheduleCommand.Builder command = request.getCommand().toBuilder();
-    long dueMs = Math.max(command.getAdd().getDueUnixMs(), nowMs + request.getDelayMs());
+    long delayMs = request.getDelayMs() == 0 ? 0 : request.getDelayMs() + clockLagMs.getAsLong();
+    long dueMs = Math.max(command.getAdd().getDueUnixMs(), nowMs + delayMs);
     Event event = request.getEvent();
     if (!event.hasTimestampUnixMs()) {
       event = event.toBuilder().setTimestampUnixMs(dueMs).build();

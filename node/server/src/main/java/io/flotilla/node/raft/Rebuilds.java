@@ -243,10 +243,14 @@ public final class Rebuilds implements AutoCloseable {
       if (at != null) {
         attempt.result.complete(at);
       } else {
-        attempt.result.completeExceptionally(
-            new IllegalStateException("Raft group " + group + " could not be rebuilt yet"));
+        attempt.result.completeExceptionally(notYet(group));
       }
     }
+  }
+
+  /** Makes Ratis ask for the rebuild again. */
+  static IllegalStateException notYet(long group) {
+    return new IllegalStateException("Raft group " + group + " could not be rebuilt yet");
   }
 
   /** Returns the number of consecutive failures. */

@@ -16,6 +16,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
@@ -51,6 +53,10 @@ import org.slf4j.LoggerFactory;
 final class StateMachineAdapter extends BaseStateMachine implements ReplicaTerms.Owner {
 
   private static final Logger LOG = LoggerFactory.getLogger(StateMachineAdapter.class);
+
+  /** Ratis does not expect a rebuild to fail at once. */
+  private static final Executor SOON =
+      CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS, Runnable::run);
 
   private final long group;
   private final Store store;
@@ -246,7 +252,17 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaTerms
     List<String> peers = new ArrayList<>();
     peers.add(role.getFollowerInfo().getLeaderInfo().getId().getId().toStringUtf8());
     try {
-      getServer().join().getDivision(getGroupId()).getRaftConf().getAllPeers().stream()
+      RaftServer.Division division = getServer().join().getDivision(getGroupId());
+      // After a crash, it first applies its own log again. Each entry would discard the copy.
+      if (division.getRaftLog().getLastCommittedIndex()
+          > getLastAppliedTermIndex().getIndex() + 1) {
+        return CompletableFuture.supplyAsync(
+            () -> {
+              throw Rebuilds.notYet(group);
+            },
+            SOON);
+      }
+      division.getRaftConf().getAllPeers().stream()
           .map(peer -> peer.getId().toString())
           .filter(peer -> !peers.contains(peer) && !peer.equals(String.valueOf(getId())))
           .forEach(peers::add);

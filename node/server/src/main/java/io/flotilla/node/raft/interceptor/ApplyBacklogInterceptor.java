@@ -198,7 +198,7 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
       return replays.stream().mapToLong(size).sum();
     }
 
-    private void forget(NavigableMap<Long, Integer> entries) {
+    private synchronized void forget(NavigableMap<Long, Integer> entries) {
       for (int size : entries.values()) {
         bytes -= size;
       }

@@ -11,6 +11,7 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.JoiningReplica;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,6 +22,8 @@ import org.slf4j.LoggerFactory;
 public final class RaftMembership {
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftMembership.class);
+
+  private static final long SILENT_MS_MAX = 10_000;
 
   private final RaftServer server;
   private final RaftGroupUuids ids;
@@ -75,6 +78,15 @@ public final class RaftMembership {
     List<String> now = of(group);
     return change(
         group, now, now.stream().map(peer -> peer.equals(gone) ? successor : peer).toList());
+  }
+
+  /** Fails a change whose new member has been silent for ten seconds. Call it regularly. */
+  public void giveUpIfSilent(long group) {
+    try {
+      JoiningReplica.giveUpIfSilent(server.getDivision(ids.of(group)), SILENT_MS_MAX);
+    } catch (IOException e) {
+      LOG.debug("replica is not open here raftGroup={}", group, e);
+    }
   }
 
   /** Adds a member, under the same conditions as {@link #replace}. */

@@ -2,9 +2,10 @@ package org.apache.ratis.server.impl;
 
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.util.LifeCycle;
 
-/** Starts a replica that Ratis would start only after an append from a leader. Thread-safe. */
+/** Takes steps for a joining replica that Ratis would put off for ever. Thread-safe. */
 public final class JoiningReplica {
 
   private JoiningReplica() {}
@@ -21,6 +22,24 @@ public final class JoiningReplica {
       }
       ((RaftServerImpl) division).startAsPeer(RaftPeerRole.FOLLOWER);
       return true;
+    }
+  }
+
+  /**
+   * Lets a leader give up adding a member that has been silent for a time. Ratis 3.3.0 checks that
+   * only when the group is idle, or the member answers. A busy group would never change its members
+   * again.
+   */
+  public static void giveUpIfSilent(RaftServer.Division division, long silentMsMax) {
+    LeaderStateImpl leader = ((RaftServerImpl) division).getRole().getLeaderState().orElse(null);
+    if (leader != null && leader.inStagingState()) {
+      leader
+          .getLogAppenders()
+          .map(LogAppender::getFollower)
+          // For a member, the call would keep the group from ever being idle.
+          .filter(one -> leader.isBootStrappingPeer(one.getId()))
+          .filter(one -> one.getLastRpcResponseTime().elapsedTimeMs() > silentMsMax)
+          .forEach(leader::onFollowerSuccessAppendEntries); // This only queues the check.
     }
   }
 }

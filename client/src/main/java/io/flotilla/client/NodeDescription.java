@@ -156,7 +156,7 @@ public record NodeDescription(
     AUTO,
     /** It always counts as degraded. */
     DEGRADED,
-    /** It never counts as degraded. */
+    /** It counts as degraded only while its disk hangs. */
     HEALTHY
   }
 

@@ -124,6 +124,7 @@ public final class HealthMonitor implements AutoCloseable {
     // Others must see the whole wait. Otherwise the first of several stalled stores seems to hang.
     NodeHealth.Builder report =
         health.toBuilder().setDiskWaitMs(Math.max(probeWaitMs, entryWaitMs));
+    report.setStarting(!readiness.obstacle().isEmpty());
     report.setLacksLeader(
         replicas.stream().anyMatch(one -> !one.isLeader() && one.health().hearsNoLeader()));
     replicas.stream()
@@ -204,7 +205,7 @@ public final class HealthMonitor implements AutoCloseable {
     NodeHealth found =
         self != null && isComparable()
             ? verdict.next(figures, others, self.markedDegraded())
-            : verdict.next(figures, others, false);
+            : verdict.next(figures, List.of(), false);
     if (found.getCondition() != health.getCondition()) {
       CommonPool.EXECUTOR.execute(() -> log(found));
     }

@@ -60,7 +60,11 @@ final class HealthVerdict {
     if (Boolean.FALSE.equals(mark)) {
       fault = null;
       goodSeconds = HOLD_SECONDS_MAX + RELAPSE_SECONDS;
-      return NodeHealth.getDefaultInstance();
+      // A leader on a hung disk would stop writes for ever, also the one that removes the mark.
+      NodeHealth found = others.isEmpty() ? null : find(own, others);
+      return found != null && found.getCondition() == Condition.CONDITION_HUNG_DISK
+          ? found
+          : NodeHealth.getDefaultInstance();
     }
     warmUpSeconds = own.catchingUp ? Samples.SUSTAINED_SECONDS : Math.max(0, warmUpSeconds - 1);
     if (!others.isEmpty()) {

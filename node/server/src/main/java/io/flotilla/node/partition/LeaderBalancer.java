@@ -147,7 +147,9 @@ public final class LeaderBalancer implements AutoCloseable {
       boolean complete =
           replica.followers().stream().allMatch(one -> replica.isCaughtUp(one.peer()));
       boolean held = delay.check(complete && !postponed.test(replica.group()), time.nanos());
-      boolean due = (young || (held && !servesReplay(replica))) && !hasJustLed(replica.group());
+      // A node that replays other groups would take long to begin leading this one.
+      boolean busy = servesReplay(replica) || conditions.of(preferred).getStarting();
+      boolean due = (young || (held && !busy)) && !hasJustLed(replica.group());
       long term = replica.status().term();
       boolean wanted = group.leaderWanted() && requested.isNew(replica.group(), preferred, term);
       if ((due || wanted) && transfers++ < TRANSFERS_PER_CHECK_MAX) {

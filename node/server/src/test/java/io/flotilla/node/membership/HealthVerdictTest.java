@@ -138,7 +138,9 @@ class HealthVerdictTest {
   void anOperatorOverridesTheVerdictAndEndsARecovery() {
     assertThat(verdict.next(WELL, FAST, true).getCondition()).isEqualTo(CONDITION_MARKED);
     assertThat(verdict.next(hung(9_000), FAST, true).getCondition()).isEqualTo(CONDITION_HUNG_DISK);
-    assertThat(verdict.next(hung(9_000), FAST, false).getReason()).isEmpty();
+    assertThat(verdict.next(hung(9_000), FAST, false).getCondition())
+        .isEqualTo(CONDITION_HUNG_DISK);
+    assertThat(verdict.next(hung(9_000), List.of(), false).getReason()).isEmpty();
     assertThat(judge(WELL, FAST)).isEqualTo(CONDITION_UNSPECIFIED);
   }
 }

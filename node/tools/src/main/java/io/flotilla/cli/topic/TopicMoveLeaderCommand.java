@@ -108,7 +108,8 @@ final class TopicMoveLeaderCommand extends ClusterAction<TopicMoveLeaderCommand.
                 + reply.node()
                 + " is preferred for "
                 + which
-                + ", and leads as soon as it has caught up. See: flotilla topic describe "
+                + ", and leads once it has caught up and is not degraded."
+                + " See: flotilla topic describe "
                 + reply.name());
   }
 }

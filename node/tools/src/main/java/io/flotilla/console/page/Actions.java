@@ -118,7 +118,7 @@ public final class Actions {
     return done(
         leads
             ? "node %d leads %s-%d".formatted(node, topic, partition)
-            : "node %d is preferred for %s-%d, and leads as soon as it has caught up"
+            : "node %d is preferred for %s-%d, and leads once it has caught up and is not degraded"
                 .formatted(node, topic, partition));
   }
 

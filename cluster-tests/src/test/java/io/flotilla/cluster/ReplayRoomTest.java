@@ -1,6 +1,7 @@
 package io.flotilla.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
@@ -47,11 +48,12 @@ class ReplayRoomTest {
     cluster.start(3);
 
     cluster.awaitReady();
-    cluster.awaitCaughtUp();
     assertThat(flotilla("verify orders")).contains("all 9 replicas checked, all equal");
     assertThat(Files.readString(cluster.node(3).log()))
         .contains("the disk is short of space")
-        .doesNotContain("disk is full");
+        .doesNotContain("No space left");
+    // The end of a replay may use half of the margin, and publishing is then refused for seconds.
+    await().atMost(SOON).ignoreExceptions().untilAsserted(() -> publish(3));
   }
 
   private void publish(int mebibytes) {

@@ -35,11 +35,11 @@ public record DiskStatus(
    * the deletion that frees the disk.
    *
    * @param unwrittenBytes what has arrived, and what the store has yet to write
-   * @param missingBytes what has yet to arrive
+   * @param missingBytes what has yet to arrive. It is written to both the log and the store
    */
   public boolean pausesReplay(long unwrittenBytes, long missingBytes) {
     long free = freeBytes - unwrittenBytes;
-    return free < rejectBelow / 2 * 3 && free - missingBytes < rejectBelow / 2;
+    return free < rejectBelow / 2 * 3 && free - 2 * missingBytes < rejectBelow / 2;
   }
 
   /** Maps free disk space to a state, with hysteresis, so that a disk at a limit does not flap. */

@@ -42,7 +42,10 @@ public record PlacedReplicas(Router router, RaftHost raft) implements Readiness.
   @Override
   public RaftMemberState memberState(long group) {
     Replica replica = raft.replica(group);
-    return replica == null ? RaftMemberState.OUTSIDE : replica.memberState();
+    // One that is offline for its rebuild hears no leader, but readiness must wait for it.
+    return replica == null || raft.rebuilds().isOffline(group)
+        ? RaftMemberState.OUTSIDE
+        : replica.memberState();
   }
 
   @Override

@@ -47,7 +47,10 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
 
   private static final int UNAPPLIED_ENTRIES_MAX = 256;
 
-  /** A request is part of a replay if it is this large, and this far behind the commit index. */
+  /**
+   * A request is part of a replay if it is this large, and this far or 8 MiB behind the commit
+   * index.
+   */
   private static final int REPLAY_BYTES_MIN = 8 << 10;
 
   private static final int REPLAY_ENTRIES_MIN = 32;
@@ -161,7 +164,8 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
       late = committed >= append.getEntries(0).getIndex();
       long missing = committed - sizeByIndex.lastKey();
       missingBytes = Math.max(0, missing) * (append.getSerializedSize() / append.getEntriesCount());
-      if (append.getSerializedSize() >= REPLAY_BYTES_MIN && missing >= REPLAY_ENTRIES_MIN) {
+      if (append.getSerializedSize() >= REPLAY_BYTES_MIN
+          && (missing >= REPLAY_ENTRIES_MIN || missingBytes >= 2 * SHORT_REPLAY_BYTES)) {
         replays.add(this);
       } else {
         replays.remove(this);

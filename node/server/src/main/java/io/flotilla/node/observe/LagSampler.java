@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
  * Samples the lag of consumer groups in the partitions that this node leads. The lag is computed on
  * demand, at most once a second and with at most 5 % of a processor. To get the age of the oldest
  * unprocessed event, it reads one batch for each committed offset that changed, up to a thousand
- * per sample. The other ages come from a cache. Used by one thread at a time.
+ * per sample. If more have changed, they take turns, and keep their last age meanwhile. Used by one
+ * thread at a time.
  */
 final class LagSampler {
 
@@ -38,8 +39,10 @@ final class LagSampler {
 
   /**
    * @param stamp changes whenever the event may have changed
+   * @param turn in which it was read
+   * @param seenMs when the stamp was last current
    */
-  private record Oldest(long stamp, Waiting waiting) {}
+  private record Oldest(long stamp, Waiting waiting, long turn, long seenMs) {}
 
   private final Supplier<Collection<Partition>> partitions;
   private final Supplier<Map<String, Lag>> unclaimed;
@@ -50,6 +53,9 @@ final class LagSampler {
   private Map<String, WorkSample> work = Map.of();
   private long nextSample;
   private int reads;
+
+  /** Rises when each changed offset was read once. */
+  private long turn;
 
   /**
    * @param unclaimed the lag that no partition's leader knows of; it is added
@@ -113,6 +119,7 @@ final class LagSampler {
         }
       }
     }
+    turn += reads < READS_MAX ? 1 : 0;
     oldest = known;
     lags = sums;
     work = counts;
@@ -154,12 +161,21 @@ final class LagSampler {
   private Waiting waiting(Key place, long stamp, Supplier<Waiting> read, Map<Key, Oldest> known) {
     Oldest before = oldest.get(place);
     boolean moved = before == null || before.stamp() != stamp || before.waiting().appendMs() == 0;
-    Oldest now = moved && reads < READS_MAX ? new Oldest(stamp, read(place, read)) : before;
+    long nowMs = time.unixMs();
+    Oldest now = before;
+    if (moved && reads < READS_MAX && (before == null || before.turn() < turn)) {
+      now = new Oldest(stamp, read(place, read), turn, nowMs);
+    } else if (!moved && before != null) {
+      now = new Oldest(stamp, before.waiting(), before.turn(), nowMs);
+    }
     if (now == null) {
       return UNKNOWN;
     }
     known.put(place, now);
-    return now.waiting();
+    Waiting seen = now.waiting();
+    return seen.appendMs() == 0
+        ? seen
+        : new Waiting(seen.offset(), seen.appendMs() + nowMs - now.seenMs());
   }
 
   private Waiting read(Key place, Supplier<Waiting> read) {

@@ -45,7 +45,7 @@ public final class ClusterMonitor implements AutoCloseable {
   private static final Duration RESPONSE_MAX = Duration.ofSeconds(10);
   private static final Duration OLD = Duration.ofSeconds(15);
   private static final Duration FAULT_OLD = Duration.ofSeconds(8);
-  private static final int GROUPS_AT_ONCE = 8;
+  private static final int GROUPS_AT_ONCE = 64;
 
   /** The maximum number of groups whose lag the console shows. */
   private static final int GROUPS_MAX = 1_000;

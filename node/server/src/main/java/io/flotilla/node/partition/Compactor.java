@@ -1,95 +1,156 @@
 package io.flotilla.node.partition;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.common.primitives.Ints;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.flotilla.node.core.log.CompactionPlan;
 import io.flotilla.node.core.log.CompactionRules;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.Compact;
 import io.flotilla.task.TaskThread;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
+import java.util.function.IntSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts the partitions that this node leads, when compaction is due. It proposes one step at a
- * time, until nothing is left to do. Several partitions are compacted concurrently. Thread-safe.
- * After a leader change, the new leader resumes an unfinished compaction.
+ * Compacts the partitions that this node leads, when compaction is due. All partitions of a Raft
+ * group wait while it applies a step. So a group runs one step at a time, and its partitions take
+ * turns. A step is sized to take about as long as a commit, and steps take half of the group's time
+ * at most. After a leader change, the new leader resumes an unfinished compaction. Thread-safe.
  */
 final class Compactor {
-
   private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
 
-  /**
-   * Approximate bytes that one step reads. A step delays the partition's appends by a few
-   * milliseconds.
-   */
-  private static final int STEP_BYTES = 256 << 10;
+  /** Below this feature level, replicas read 64 KiB at least. */
+  private static final int SMALL_STEPS_LEVEL = 3;
 
-  private record Round(
-      String topic, Partition partition, CompactionRules rules, long upTo, long nowMs) {
-    Compact step() {
-      return Compact.newBuilder()
-          .setUpToOffset(upTo)
-          .setTimeUnixMs(nowMs)
-          .setTombstonesExpireUnixMs(nowMs + rules.tombstoneRetentionMs())
-          .setBytesMax(STEP_BYTES)
-          .build();
+  private static final int STEP_BYTES_MIN = 16 << 10;
+  private static final int STEP_BYTES_MAX = 1 << 20;
+
+  /** A partition that is being compacted. */
+  private static final class Job {
+    final String topic;
+    final Partition partition;
+    final CompactionRound round;
+    final Compact.Builder step = Compact.newBuilder().setBytesMax(STEP_BYTES_MIN);
+
+    Job(String topic, Partition partition, long upTo) {
+      this.topic = topic;
+      this.partition = partition;
+      this.round = new CompactionRound(partition.state(), upTo);
+    }
+
+    /** A round may take hours, and tombstones must be kept from when it finds them. */
+    void setTime(long nowMs, CompactionRules rules) {
+      step.setTimeUnixMs(nowMs).setTombstonesExpireUnixMs(nowMs + rules.tombstoneRetentionMs());
     }
   }
 
-  private final Map<PartitionId, Round> running = new ConcurrentHashMap<>();
-  private final Executor executor;
+  private final Map<PartitionId, Job> running = new ConcurrentHashMap<>();
+
+  /** For each Raft group that has a step or its pause in progress, the jobs that wait. */
+  @GuardedBy("this")
+  private final Map<GroupCommitter, Deque<Job>> waiting = new HashMap<>();
+
+  private final TaskThread thread;
   private final CleanupLog log;
+  private final IntSupplier featureLevel;
 
   /**
-   * @param executor proposes the next step, because the apply thread must not be blocked
+   * @param thread proposes the next step, because the apply thread must not be blocked
    */
-  Compactor(TaskThread executor) {
-    this.log = new CleanupLog("compaction ended", executor);
-    this.executor = executor;
+  Compactor(TaskThread thread, IntSupplier featureLevel) {
+    this.featureLevel = featureLevel;
+    this.log = new CleanupLog("compaction ended", thread);
+    this.thread = thread;
   }
 
   /** Starts a compaction round, unless one is running or it is not worthwhile. */
-  void check(String topic, Partition partition, CompactionRules rules, long nowMs) {
-    CompactionPlan plan = partition.cleanup().compactionPlan(rules, nowMs);
-    Round round = new Round(topic, partition, rules, plan.upTo(), nowMs);
-    if (plan.due() && running.putIfAbsent(partition.id(), round) == null) {
+  synchronized void check(String topic, Partition partition, CompactionRules rules, long nowMs) {
+    Job job = running.get(partition.id());
+    if (job == null) {
+      CompactionPlan plan = partition.cleanup().compactionPlan(rules, nowMs);
+      if (!plan.due()) {
+        return;
+      }
       LOG.debug("compaction begins partition={} to={}", partition.id(), plan.upTo());
-      step(round, removed(partition));
+      job = new Job(topic, partition, plan.upTo());
+      running.put(partition.id(), job);
+      GroupCommitter group = partition.committer();
+      if (!waiting.containsKey(group)) {
+        thread.execute(() -> step(group));
+      }
+      waiting.computeIfAbsent(group, any -> new ArrayDeque<>()).add(job);
     }
+    job.setTime(nowMs, rules);
   }
 
-  private static long removed(Partition partition) {
-    return partition.state().getCompaction().getRemovedEvents();
+  /** Ends a partition's round, because its topic is no longer compacted. */
+  void cancel(PartitionId partition) {
+    running.remove(partition);
   }
 
-  private void step(Round round, long removedBefore) {
+  /** The bytes that compaction has not read yet, in the partitions where it is due. */
+  long backlogBytes() {
+    return running.values().stream()
+        .mapToLong(job -> CompactionRound.dirtyBytes(job.partition.state()))
+        .sum();
+  }
+
+  private synchronized void step(GroupCommitter group) {
+    Deque<Job> jobs = requireNonNull(waiting.get(group));
+    jobs.removeIf(job -> !job.equals(running.get(job.partition.id())));
+    Job job = jobs.poll();
+    if (job == null) {
+      waiting.remove(group);
+      return;
+    }
+    job.step.setSmall(featureLevel.getAsInt() >= SMALL_STEPS_LEVEL);
+    long beganNanos = System.nanoTime();
     var unused =
-        round
-            .partition
+        job.partition
             .cleanup()
-            .compact(round.step())
-            .whenCompleteAsync(
-                (more, fault) -> {
-                  if (fault == null && more) {
-                    step(round, removedBefore);
-                    return;
-                  }
-                  running.remove(round.partition.id());
-                  if (fault == null) {
-                    log.add(
-                        round.topic,
-                        round.partition.id(),
-                        removed(round.partition) - removedBefore);
-                  } else {
-                    LOG.info(
-                        "compaction interrupted; will resume topic={} partition={} because={}",
-                        round.topic,
-                        round.partition.id().partition(),
-                        fault.toString());
-                  }
-                },
-                executor);
+            .compact(job.step.setUpToOffset(job.round.stepEnd()).build())
+            .thenCompose(
+                more -> { // On the apply thread, right after the step.
+                  long applyNanos = job.partition.lastApplyNanos();
+                  long commitNanos = Math.max(0, System.nanoTime() - beganNanos - applyNanos);
+                  return CompletableFuture.supplyAsync(
+                      () -> applied(job, more, applyNanos, commitNanos), thread);
+                })
+            .exceptionally(fault -> interrupted(job, fault))
+            .thenApply(pause -> thread.after(pause, () -> step(group)));
+  }
+
+  /** Returns the pause before the group's next step. */
+  private synchronized Duration applied(Job job, boolean more, long applyNanos, long commitNanos) {
+    int bytes = job.step.getBytesMax();
+    bytes = applyNanos > commitNanos ? bytes / 2 : bytes + bytes / 8;
+    job.step.setBytesMax(Ints.constrainToRange(bytes, STEP_BYTES_MIN, STEP_BYTES_MAX));
+    if (job.round.continues(job.partition.state(), more)) {
+      requireNonNull(waiting.get(job.partition.committer())).add(job);
+    } else {
+      running.remove(job.partition.id(), job);
+      log.add(job.topic, job.partition.id(), job.round.removedEvents());
+    }
+    return Duration.ofNanos(Math.max(0, applyNanos - commitNanos));
+  }
+
+  private Duration interrupted(Job job, Throwable fault) {
+    running.remove(job.partition.id(), job);
+    LOG.info(
+        "compaction interrupted; will resume topic={} partition={} because={}",
+        job.topic,
+        job.partition.id().partition(),
+        fault.toString());
+    return Duration.ZERO;
   }
 }

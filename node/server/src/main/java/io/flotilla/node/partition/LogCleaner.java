@@ -51,6 +51,7 @@ public final class LogCleaner implements AutoCloseable {
   private final TaskThread thread =
       new TaskThread("flotilla-cleanup", "retention check failed; retrying");
   private final CleanupLog trims = new CleanupLog("retention trimmed", thread);
+  private volatile int failedPartitions;
 
   /**
    * @param defaults the values for settings that a topic does not set; every setting is present
@@ -66,7 +67,7 @@ public final class LogCleaner implements AutoCloseable {
     this.image = image;
     this.defaults = defaults;
     this.time = time;
-    this.compactor = new Compactor(thread);
+    this.compactor = new Compactor(thread, () -> image.get().featureLevel());
   }
 
   public void start(Duration every) {
@@ -75,26 +76,56 @@ public final class LogCleaner implements AutoCloseable {
 
   /** Checks each partition that this node leads once. */
   void check() {
+    RuntimeException first = null;
+    int failed = 0;
     for (Led one : led()) {
-      OptionalLong now = time.now(one.nodes);
-      if (now.isEmpty()) {
-        LOG.debug(
-            "retention skipped: too few nodes reported their time partition={}",
-            one.partition.id());
+      try {
+        clean(one);
+      } catch (RuntimeException e) { // The others go on, or the disks would fill.
+        first =
+            first != null
+                ? first
+                : new IllegalStateException(
+                    "in partition " + one.topic + "-" + one.partition.id().partition(), e);
+        failed++;
       }
-      RetentionLimits limits =
-          now.isPresent()
-              ? one.limits
-              : new RetentionLimits(RetentionLimits.UNLIMITED, one.limits.bytes());
-      endBackup(one.partition);
-      if (now.isPresent() && one.partition.gate().ofWrite() == null) {
-        takeBack(one.topic, one.partition, now.getAsLong());
-      }
-      trim(one.topic, one.partition, limits, now.orElse(0));
-      if (one.compaction != null && now.isPresent()) {
-        long timeMs = Math.min(now.getAsLong(), one.knownUntilMs);
-        compactor.check(one.topic, one.partition, one.compaction, timeMs);
-      }
+    }
+    failedPartitions = failed;
+    if (first != null) {
+      throw first;
+    }
+  }
+
+  /** In how many partitions the last check has failed. */
+  public int failedPartitions() {
+    return failedPartitions;
+  }
+
+  /** The bytes that compaction has not read yet, in the partitions where it is due. */
+  public long compactionBacklogBytes() {
+    return compactor.backlogBytes();
+  }
+
+  private void clean(Led one) {
+    OptionalLong now = time.now(one.nodes);
+    if (now.isEmpty()) {
+      LOG.debug(
+          "retention skipped: too few nodes reported their time partition={}", one.partition.id());
+    }
+    RetentionLimits limits =
+        now.isPresent()
+            ? one.limits
+            : new RetentionLimits(RetentionLimits.UNLIMITED, one.limits.bytes());
+    endBackup(one.partition);
+    if (now.isPresent() && one.partition.gate().ofWrite() == null) {
+      takeBack(one.topic, one.partition, now.getAsLong());
+    }
+    trim(one.topic, one.partition, limits, now.orElse(0));
+    if (one.compaction == null) {
+      compactor.cancel(one.partition.id());
+    } else if (now.isPresent()) {
+      long timeMs = Math.min(now.getAsLong(), one.knownUntilMs);
+      compactor.check(one.topic, one.partition, one.compaction, timeMs);
     }
   }
 

@@ -167,6 +167,11 @@ public final class Partition {
         : leads() ? null : notLeader();
   }
 
+  /** How long the last entry of its Raft group took to apply. */
+  long lastApplyNanos() {
+    return replica.lastApplyNanos();
+  }
+
   /** Whether a restore keeps clients out. */
   public RestoreGate gate() {
     return gate;

@@ -26,9 +26,10 @@ public final class PartitionCleanup {
     this.reader = reader;
   }
 
-  /** The offset up to which retention may trim. Reads no batch. */
+  /** The offset up to which retention may trim. */
   long trimPoint(RetentionLimits limits, long nowMs) {
-    return reader.trimPoint(limits, nowMs);
+    long mark = reader.trimPoint(limits, nowMs);
+    return mark > partition.logStartOffset() ? mark : reader.overdueEnd(limits, nowMs);
   }
 
   /** Resets the last append time to the given time, after a clock was ahead. */

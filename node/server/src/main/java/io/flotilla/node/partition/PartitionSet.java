@@ -320,15 +320,23 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     if (image.groups().values().stream().anyMatch(hosted::isRecovered)) {
       closeStopped(); // First, because events published to them would be lost.
     }
+    RuntimeException fault = null;
     for (RaftGroupInfo group : changed) {
       boolean opens = raft.replica(group.group()) == null;
-      host(group, image);
+      try {
+        host(group, image);
+      } catch (RuntimeException e) { // The other groups go on. The next call tries again.
+        fault = e;
+      }
       if (opens && due.get()) {
         return; // Newer changes may be quick, too, so start again.
       }
     }
     if (!closed) {
       hosted.close(image, caughtUp, due::get).forEach(committers::remove);
+    }
+    if (fault != null) {
+      throw fault;
     }
     before = image;
   }

@@ -404,4 +404,10 @@ public final class Replica {
       return null;
     }
   }
+
+  /** How long the last entry took to apply. */
+  public long lastApplyNanos() {
+    RaftServer.Division division = division();
+    return division == null ? 0 : ((StateMachineAdapter) division.getStateMachine()).lastApplyNanos;
+  }
 }

@@ -66,6 +66,10 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaTerms
   private final EventCopy eventCopy;
   private final ReplicaTerms leaderTerms;
   final PendingProposals proposals = new PendingProposals();
+
+  /** How long the last entry took to apply. */
+  volatile long lastApplyNanos;
+
   private volatile @Nullable Path logFolder;
 
   private @Nullable StateMachine machine;
@@ -168,6 +172,7 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaTerms
       throw new IllegalStateException(
           "group " + group + " got an entry to apply before it was initialised");
     }
+    long beganNanos = System.nanoTime();
     ByteString outcome;
     try (WriteBatch batch = store.newBatch()) {
       synchronized (eventCopy) { // A rebuild must store no events meanwhile.
@@ -193,6 +198,7 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaTerms
     }
     stored = at;
     target.makeVisible();
+    lastApplyNanos = System.nanoTime() - beganNanos;
     return outcome;
   }
 

@@ -118,6 +118,7 @@ class FeatureLevelTest {
             Sets.union(
                 Set.of(
                     "AppendBatch.known_producer_only",
+                    "Compact.small",
                     "PartitionCommand.begin_backup",
                     "PartitionCommand.add_segment",
                     "PartitionCommand.end_backup",

@@ -57,10 +57,18 @@ final class Compaction {
   private final CompactionState.Builder state;
   private final KeyRows keys;
   private final SupersededRows superseded;
+  private final ScanStart firstTombstone;
   private final long bytesMax;
   private long indexCost;
 
-  Compaction(KeyPrefix place, PartitionState log, Compact command, WriteBatch batch) {
+  Compaction(
+      KeyPrefix place,
+      PartitionState log,
+      Compact command,
+      WriteBatch batch,
+      ScanStart firstSuperseded,
+      ScanStart firstTombstone) {
+    this.firstTombstone = firstTombstone;
     this.place = place;
     this.log = log;
     this.command = command;
@@ -68,8 +76,9 @@ final class Compaction {
     this.logStartOffset = log.getLogStartOffset();
     this.state = log.getCompaction().toBuilder();
     this.keys = new KeyRows(place, batch);
-    this.superseded = new SupersededRows(place, batch, state, LIMITS);
-    this.bytesMax = Math.min(Math.max(command.getBytesMax(), BYTES_MIN), BYTES_MAX);
+    this.superseded = new SupersededRows(place, batch, state, LIMITS, firstSuperseded);
+    this.bytesMax =
+        Math.min(Math.max(command.getBytesMax(), command.getSmall() ? 1 : BYTES_MIN), BYTES_MAX);
   }
 
   /** Runs the step and writes its rows to the batch. Returns true if more work remains. */
@@ -158,10 +167,9 @@ final class Compaction {
         supersedeBefore(offset, key);
         keys.put(key, offset, stored.getBaseOffset());
         if (!event.hasValue()) {
-          batch.put(
-              Table.TOMBSTONES,
-              Keys.of(place.number(), command.getTombstonesExpireUnixMs(), offset),
-              key.toByteArray());
+          byte[] row = Keys.of(place.number(), command.getTombstonesExpireUnixMs(), offset);
+          batch.put(Table.TOMBSTONES, row, key.toByteArray());
+          firstTombstone.added(row);
         }
       }
     }
@@ -175,7 +183,7 @@ final class Compaction {
   }
 
   private boolean expireTombstones() {
-    byte[] from = Keys.of(place.number());
+    byte[] from = firstTombstone.key();
     byte[] to = Keys.of(place.number(), command.getTimeUnixMs() + 1);
     int left = TOMBSTONES_A_STEP;
     try (View.Cursor rows = batch.scan(Table.TOMBSTONES, from, to)) {
@@ -190,6 +198,7 @@ final class Compaction {
           keys.remove(key);
         }
         batch.delete(Table.TOMBSTONES, rows.key());
+        firstTombstone.skipTo(rows.key());
       }
     }
     return true;

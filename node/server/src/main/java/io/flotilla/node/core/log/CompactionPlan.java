@@ -9,9 +9,9 @@ import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.types.v1.StoredBatch;
 
 /**
- * Whether to compact a log now, and up to which offset. Reads the log's marks (index rows, about
- * one per MiB) since the last compaction, and one MiB of batches after them. Confined to one
- * thread.
+ * Whether to compact a log now, and up to which offset. If so, it reads the log's marks (index
+ * rows, about one per MiB) since the last compaction, and one MiB of batches after them. Confined
+ * to one thread.
  *
  * @param upTo events below this offset are old enough to be compacted
  * @param due a compaction round should run
@@ -22,19 +22,18 @@ public record CompactionPlan(long upTo, boolean due) {
       View view, KeyPrefix place, PartitionState state, CompactionRules rules, long nowMs) {
     boolean unfinished = isUnfinished(view, place, state, nowMs);
     long indexed = Math.max(state.getCompaction().getIndexedOffset(), state.getLogStartOffset());
-    if (indexed >= state.getNextOffset()) {
-      return new CompactionPlan(indexed, unfinished);
-    }
-    long upTo = oldEnough(view, place, state, indexed, nowMs - rules.lagMinMs());
     boolean worth =
-        upTo > indexed
+        indexed < state.getNextOffset()
             && (isDirty(state, rules) || isLate(view, place, state, indexed, rules, nowMs));
-    return new CompactionPlan(upTo, worth || unfinished);
+    long upTo =
+        worth || unfinished
+            ? oldEnough(view, place, state, indexed, nowMs - rules.lagMinMs())
+            : indexed;
+    return new CompactionPlan(upTo, (worth && upTo > indexed) || unfinished);
   }
 
   /** The offset after the last batch that was appended at or before the given time. */
-  private static long oldEnough(
-      View view, KeyPrefix place, PartitionState state, long from, long timeMs) {
+  static long oldEnough(View view, KeyPrefix place, PartitionState state, long from, long timeMs) {
     long id = place.number();
     long end = state.getNextOffset();
     long upTo = from;

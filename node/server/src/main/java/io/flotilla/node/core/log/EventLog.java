@@ -43,6 +43,8 @@ final class EventLog {
   private final Producers producers;
   private final CommittedOffsetTable committedOffsets;
   private final TimeBlocks times;
+  private final ScanStart firstSuperseded;
+  private final ScanStart firstTombstone;
   private PartitionState state;
   private HistoryList historyList = HistoryList.getDefaultInstance();
   private long history; // of the last batch
@@ -60,6 +62,8 @@ final class EventLog {
     this.committedOffsets = committedOffsets;
     this.place = place;
     this.times = new TimeBlocks(place);
+    this.firstSuperseded = new ScanStart(place.from());
+    this.firstTombstone = new ScanStart(place.from());
     this.state = state;
     this.producers = producers;
   }
@@ -290,7 +294,7 @@ final class EventLog {
     if (state.getLocalStartOffset() > 0) {
       return AppendOutcome.newBuilder().setError(ErrorReason.ERROR_REASON_POLICY_VIOLATION).build();
     }
-    Compaction step = new Compaction(place, state, command, batch);
+    Compaction step = new Compaction(place, state, command, batch, firstSuperseded, firstTombstone);
     boolean more = step.run(Math.min(command.getUpToOffset(), state.getNextOffset()));
     long storedBytes = state.getStoredBytes() - step.bytesFreed();
     put(state.toBuilder().setCompaction(step.state()).setStoredBytes(storedBytes), batch);

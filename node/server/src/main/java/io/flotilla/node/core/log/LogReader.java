@@ -231,7 +231,25 @@ public final class LogReader {
    */
   public long trimPoint(RetentionLimits limits, long nowMs) {
     PartitionState state = state();
-    return new TrimPoint(view, place, state, limits).find(state.getLogStartOffset(), nowMs);
+    return new TrimPoint(view, place, state, limits)
+        .find(state.getLogStartOffset(), state.getNextOffset(), nowMs);
+  }
+
+  /**
+   * A quiet log may take years to reach its next mark. So once its first batch is overdue by a
+   * tenth of the retention time, this is the offset after the expired batches. Otherwise it is the
+   * log start.
+   */
+  public long overdueEnd(RetentionLimits limits, long nowMs) {
+    PartitionState state = state();
+    long start = state.getLogStartOffset();
+    long expiredMs = nowMs - limits.timeMs() - 1;
+    boolean overdue =
+        limits.timeMs() >= 0
+            && state.getLocalStartOffset() == 0
+            && CompactionPlan.oldEnough(view, place, state, start, expiredMs - limits.timeMs() / 10)
+                > start;
+    return overdue ? CompactionPlan.oldEnough(view, place, state, start, expiredMs) : start;
   }
 
   /** The first local segments that the limits for the disks let go. Reads no batch. */
@@ -241,10 +259,12 @@ public final class LogReader {
     if (local.keepsAll() || state.hasCompaction()) {
       return List.of();
     }
-    long point = new TrimPoint(view, place, state, local).find(from, nowMs);
+    List<Segment> first = segments().within(from, state.getNextOffset(), countMax);
+    long enough = first.isEmpty() ? from : first.get(first.size() - 1).getEndOffset();
+    long point = new TrimPoint(view, place, state, local).find(from, enough, nowMs);
     // A quiet log has few marks. But a segment is younger than its events.
     long oldMs = local.timeMs() < 0 ? Long.MIN_VALUE : nowMs - local.timeMs();
-    return segments().within(from, state.getNextOffset(), countMax).stream()
+    return first.stream()
         .takeWhile(one -> one.getEndOffset() <= point || one.getCreatedUnixMs() < oldMs)
         .toList();
   }

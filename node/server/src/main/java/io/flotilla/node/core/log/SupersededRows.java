@@ -30,6 +30,7 @@ final class SupersededRows {
   private final WriteBatch batch;
   private final CompactionState.Builder state;
   private final BatchLimits limits;
+  private final ScanStart start;
 
   /** The batch's base offset → the events that this step has superseded, relative to that. */
   private final SortedMap<Long, SortedSet<Integer>> found = new TreeMap<>();
@@ -41,7 +42,12 @@ final class SupersededRows {
   private long cleanCost;
 
   SupersededRows(
-      KeyPrefix place, WriteBatch batch, CompactionState.Builder state, BatchLimits limits) {
+      KeyPrefix place,
+      WriteBatch batch,
+      CompactionState.Builder state,
+      BatchLimits limits,
+      ScanStart start) {
+    this.start = start;
     this.place = place;
     this.batch = batch;
     this.state = state;
@@ -58,6 +64,9 @@ final class SupersededRows {
 
   /** Writes the offsets found in this step to the table. */
   void write() {
+    if (!found.isEmpty()) {
+      start.added(Keys.of(place.number(), found.firstKey()));
+    }
     found.forEach(
         (base, deltas) ->
             batch.put(
@@ -75,10 +84,11 @@ final class SupersededRows {
    */
   boolean clean(long logStartOffset, long bytesMax) {
     long id = place.number();
-    try (View.Cursor rows = batch.scan(Table.SUPERSEDED, Keys.of(id), Keys.of(id + 1))) {
+    try (View.Cursor rows = batch.scan(Table.SUPERSEDED, start.key(), Keys.of(id + 1))) {
       boolean more = rows.next();
       while (more) {
         if (cleanCost > 0 && cleanCost >= bytesMax) {
+          start.skipTo(rows.key());
           return false;
         }
         long base = Keys.number(rows.key(), 1);
@@ -92,6 +102,7 @@ final class SupersededRows {
         gone += deltas.cardinality();
       }
     }
+    start.skipTo(Keys.of(id + 1));
     return true;
   }
 

@@ -18,7 +18,8 @@ import io.flotilla.proto.state.v1.PartitionState;
  */
 record TrimPoint(View view, KeyPrefix place, PartitionState state, RetentionLimits limits) {
 
-  long find(long start, long nowMs) {
+  /** Stops at the first mark from the offset {@code enough} on. */
+  long find(long start, long enough, long nowMs) {
     long id = place.number();
     long next = state.getNextOffset();
     long point = start;
@@ -32,7 +33,7 @@ record TrimPoint(View view, KeyPrefix place, PartitionState state, RetentionLimi
       while (rows.next()) {
         long offset = Keys.number(rows.key(), 1);
         LogMark mark = LogMarks.parse(place, rows.value());
-        if (offset > point && !mayDelete(mark, offset, freed, nowMs)) {
+        if (point >= enough || (offset > point && !mayDelete(mark, offset, freed, nowMs))) {
           return point;
         }
         freed -= mark.getFreedBytes();

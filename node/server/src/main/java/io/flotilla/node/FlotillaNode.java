@@ -24,6 +24,7 @@ import io.flotilla.node.core.log.LogListener;
 import io.flotilla.node.core.log.PartitionRaftGroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.disk.DiskGuard;
+import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.grpc.ServiceHealth;
 import io.flotilla.node.grpc.peer.PeerService;
@@ -66,6 +67,7 @@ import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -86,6 +88,7 @@ public final class FlotillaNode implements AutoCloseable {
   private final MetadataImages images = new MetadataImages();
   private final Store store;
   private final RaftHost raft;
+  private volatile LongSupplier rebuildBytes = () -> 0;
   private final LeaderBalancer balancer;
   private final LogCleaner cleaner;
   private final PeerChannels channels;
@@ -154,7 +157,7 @@ public final class FlotillaNode implements AutoCloseable {
         new StartupRecovery(
             config,
             new RocksSettings(memory.store(), memory.writeBuffers(), memory.openFilesMax())
-                .withReclaimable(() -> diskGuard.status().keptLogBytes()),
+                .withReclaimable(this::reclaimableBytes),
             identityFile,
             probe,
             this.fatal);
@@ -171,6 +174,7 @@ public final class FlotillaNode implements AutoCloseable {
             this::open,
             new RoleChanges(this),
             security);
+    rebuildBytes = raft.rebuilds()::bytesLeft;
     lost = new LostHistories(config.dir(), store, raft, metadata::image);
     partitions =
         new PartitionSet(
@@ -218,7 +222,13 @@ public final class FlotillaNode implements AutoCloseable {
     cleaner =
         new LogCleaner(partitions, images::get, settings.defaults(), trusted, backups::clusterId);
     traces = Traces.of(config.tracing(), config.id(), Version.get());
-    scrubber = new Scrubber(partitionConfig, membership.replicas(), partitions, Time.SYSTEM);
+    scrubber =
+        new Scrubber(
+            partitionConfig,
+            membership.replicas(),
+            partitions,
+            Time.SYSTEM,
+            config.dir().resolve(DataFolder.STORE));
     var facts = Web.facts(config, leaderChanges, identity, lost);
     broker =
         new Broker(
@@ -251,6 +261,7 @@ public final class FlotillaNode implements AutoCloseable {
                 coordinators,
                 broker.unclaimedLag(),
                 scrubber,
+                cleaner,
                 replicas::stuckGroups,
                 security,
                 leaderChanges,
@@ -264,6 +275,13 @@ public final class FlotillaNode implements AutoCloseable {
             () -> stage.obstacle(raft, membership, probe, recovery),
             meters::scrape,
             metricsSetup::partitions);
+  }
+
+  /** The store leaves a tenth of the disk free. Writers and rebuilds may need more than that. */
+  private long reclaimableBytes() {
+    DiskStatus disk = diskGuard.status();
+    long forWriters = config.disk().acceptFrom(disk.totalBytes()) - disk.totalBytes() / 10;
+    return disk.keptLogBytes() - Math.max(0, forWriters) - rebuildBytes.getAsLong();
   }
 
   private void becameReady() {

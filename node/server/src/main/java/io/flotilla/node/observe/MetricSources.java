@@ -7,6 +7,7 @@ import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.coordinator.CoordinatorSet;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.disk.DiskStatus;
+import io.flotilla.node.partition.LogCleaner;
 import io.flotilla.node.partition.PartitionSet;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.security.NodeSecurity;
@@ -25,6 +26,7 @@ public record MetricSources(
     CoordinatorSet coordinators,
     UnclaimedLag unclaimedLag,
     Scrubber scrubber,
+    LogCleaner cleaner,
     IntSupplier stuckGroups,
     NodeSecurity security,
     LeaderChanges leaderChanges,

@@ -108,6 +108,10 @@ final class NodeMetrics {
               "flotilla_scrubbed_bytes_total",
               "Bytes that scrubbing has read per replica, in the partitions that this node leads.",
               node -> node.of.scrubber().scrubbedBytes()),
+          gauge(
+              "flotilla_scrub_due_partitions",
+              "Partitions that this node leads, and has not verified within the scrub's interval.",
+              node -> node.of.scrubber().duePartitions()),
           counter(
               "flotilla_scrub_damaged_replicas_total",
               "Damaged replicas, on any node, of the partitions that this node leads. A replica"
@@ -236,6 +240,19 @@ final class NodeMetrics {
               "flotilla_store_compaction_pending_bytes",
               "Bytes that compaction still has to rewrite, estimated.",
               node -> node.store.get().pendingCompactionBytes()),
+          gauge(
+              "flotilla_store_garbage_bytes",
+              "Bytes of deleted events that are still on the disk, estimated.",
+              node -> node.store.get().garbageBytes()),
+          gauge(
+              "flotilla_compaction_backlog_bytes",
+              "Bytes that log compaction has yet to read, in the partitions that this node leads"
+                  + " and in which it is due.",
+              node -> node.of.cleaner().compactionBacklogBytes()),
+          gauge(
+              "flotilla_retention_failed_partitions",
+              "Partitions that this node leads and could not check for expired events.",
+              node -> node.of.cleaner().failedPartitions()),
           gauge(
               "flotilla_store_memory_bytes",
               "RocksDB's memory: cached blocks, rows not yet flushed, indexes of open files.",

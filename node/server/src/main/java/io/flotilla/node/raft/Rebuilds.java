@@ -163,6 +163,14 @@ public final class Rebuilds implements AutoCloseable {
     return failed == null ? RebuildStatus.QUEUED : failed.status;
   }
 
+  /** The bytes that running and waiting rebuilds have yet to store. */
+  public long bytesLeft() {
+    return copies.keySet().stream()
+        .map(this::status)
+        .mapToLong(one -> one == null ? 0 : Math.max(0, one.bytesLeft()))
+        .sum();
+  }
+
   /** The bytes that all rebuilds of this process have received. */
   public long copiedBytes() {
     return copiedBytes.sum();

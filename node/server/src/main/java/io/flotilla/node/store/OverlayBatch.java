@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
@@ -139,6 +140,15 @@ public final class OverlayBatch implements WriteBatch {
         backward ? over.descendingMap() : over,
         key -> over.containsKey(key) || ranges.stream().anyMatch(range -> range.holds(key)),
         backward);
+  }
+
+  /** Removes the keys that this batch writes or deletes in a table from a set. */
+  public void removeChanged(Table table, NavigableSet<byte[]> keys) {
+    Changes changes = tables.get(table);
+    if (changes != null) {
+      changes.ranges.forEach(range -> keys.subSet(range.from, range.to).clear());
+      changes.rows.keySet().forEach(keys::remove);
+    }
   }
 
   /** Passes all changes to the sink. */

@@ -9,6 +9,7 @@ package io.flotilla.node.store;
  * @param cacheSizeBytes the limit of that memory
  * @param tableBytes additional memory used by the indexes of open files
  * @param fileBytes total size of the files in use
+ * @param garbageBytes the estimated part of that size which belongs to deleted events
  * @param jobs running flushes and compactions
  */
 public record StoreStats(
@@ -18,8 +19,9 @@ public record StoreStats(
     long cacheSizeBytes,
     long tableBytes,
     long fileBytes,
+    long garbageBytes,
     long jobs) {
 
   /** For a store that has no statistics. */
-  public static final StoreStats NONE = new StoreStats(0, 0, 0, 0, 0, 0, 0);
+  public static final StoreStats NONE = new StoreStats(0, 0, 0, 0, 0, 0, 0, 0);
 }

@@ -13,11 +13,13 @@ import java.util.List;
  * @param right nodes from which a replica may be rebuilt, the best one first
  * @param repairable damaged replicas that are to be rebuilt from those nodes
  * @param unrepairable replicas that are or may be damaged, and for which no correct copy is known
+ * @param allEqual whether every replica was read, and found correct
  */
 record Findings(
     List<Integer> right,
     List<ReplicaVerification> repairable,
-    List<ReplicaVerification> unrepairable) {
+    List<ReplicaVerification> unrepairable,
+    boolean allEqual) {
 
   /**
    * @param self this node; its replica is the preferred source, since a leader has applied the most
@@ -39,7 +41,7 @@ record Findings(
         (most ? repairable : unrepairable).add(replica);
       }
     }
-    return new Findings(right, repairable, unrepairable);
+    return new Findings(right, repairable, unrepairable, right.size() == replicas.size());
   }
 
   boolean isIntact() {

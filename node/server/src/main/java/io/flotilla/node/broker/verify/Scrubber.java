@@ -16,17 +16,21 @@ import io.flotilla.proto.internal.v1.RebuildReplicaRequest;
 import io.flotilla.proto.v1.ReplicaVerification;
 import io.flotilla.task.ByteRateLimiter;
 import io.flotilla.task.TaskThread;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,9 +51,10 @@ public final class Scrubber implements AutoCloseable {
   /** The longest delay after a start or a leader change. The node is busy enough at those times. */
   private static final Duration FIRST_AFTER_MAX = Duration.ofMinutes(10);
 
-  /** The longest delay before a partition with a problem is checked again. */
+  /** The delay before a small partition with a problem is checked again. */
   private static final Duration AGAIN_AFTER_MAX = Duration.ofMinutes(1);
 
+  private static final Duration SAVE_EVERY = Duration.ofSeconds(10);
   private static final Duration SETTLING_MAX = Duration.ofSeconds(10);
   private static final Duration REBUILD_REQUEST_TIMEOUT = Duration.ofSeconds(10);
 
@@ -64,8 +69,11 @@ public final class Scrubber implements AutoCloseable {
   private final ReplicaDigests digests;
   private final ByteRateLimiter pace;
 
-  /** When each partition is due, in nanoseconds. Confined to the thread of the periodic scrub. */
-  private final Map<PartitionId, Long> due = new HashMap<>();
+  // Confined to the thread of the periodic scrub.
+  private final Map<PartitionId, Long> notBeforeNanos = new HashMap<>();
+  private final ScrubTimes times;
+
+  private volatile int duePartitions;
 
   /**
    * When to check partitions in which readers found damage, until they verify as intact. Confined
@@ -79,8 +87,16 @@ public final class Scrubber implements AutoCloseable {
   private final LongAdder damagedReplicas = new LongAdder();
   private final CountDownLatch closed = new CountDownLatch(1);
 
+  /**
+   * @param store the folder of the store, in which it keeps its progress
+   */
   public Scrubber(
-      PartitionConfig config, PlacedReplicas placed, PartitionSet partitions, Time time) {
+      PartitionConfig config,
+      PlacedReplicas placed,
+      PartitionSet partitions,
+      Time time,
+      Path store) {
+    this.times = new ScrubTimes(store.resolve("SCRUBBED"));
     this.config = config;
     this.placed = placed;
     this.router = placed.router();
@@ -109,15 +125,46 @@ public final class Scrubber implements AutoCloseable {
     suspicions.repeat(CHECK_INTERVAL, CHECK_INTERVAL, this::checkSuspects);
   }
 
+  /** The partitions that this node leads, and has not verified within the interval. */
+  public int duePartitions() {
+    return duePartitions;
+  }
+
+  /** Takes the partitions that were verified longest ago first. */
   private void scrubDue() {
-    List<Partition> led = partitions.partitions().stream().filter(Partition::leads).toList();
-    due.keySet().retainAll(led.stream().map(Partition::id).collect(Collectors.toSet()));
-    for (Partition partition : led) {
-      if (isDue(partition)) {
-        boolean sound = scrub(partition.id(), this::askThrottled);
-        due.put(
-            partition.id(), time.nanos() + pause(sound ? config.scrubInterval() : AGAIN_AFTER_MAX));
+    if (config.scrubInterval().isZero()) {
+      return;
+    }
+    long beganNanos = time.nanos();
+    long nowMs = time.unixMs();
+    Set<PartitionId> led =
+        partitions.partitions().stream()
+            .filter(Partition::leads)
+            .map(Partition::id)
+            .collect(Collectors.toSet());
+    notBeforeNanos.keySet().retainAll(led);
+    led.forEach(id -> notBeforeNanos.putIfAbsent(id, beganNanos + pause(FIRST_AFTER_MAX)));
+    List<PartitionId> due =
+        led.stream()
+            .filter(id -> times.ageMs(id, nowMs) >= config.scrubInterval().toMillis())
+            .sorted(Comparator.comparingLong(id -> -times.ageMs(id, nowMs)))
+            .toList();
+    duePartitions = due.size();
+    for (PartitionId id : due) {
+      long now = time.nanos();
+      if (now - beganNanos < SAVE_EVERY.toNanos()
+          && now - notBeforeNanos.getOrDefault(id, now) >= 0) {
+        Findings found = scrub(id, this::askThrottled);
+        if (found != null && found.allEqual()) {
+          times.verified(id, time.unixMs());
+        } else { // Repeated reads must leave time for the other partitions.
+          Duration wait = AGAIN_AFTER_MAX.plusNanos((time.nanos() - now) * due.size());
+          notBeforeNanos.put(id, time.nanos() + pause(wait));
+        }
       }
+    }
+    if (closed.getCount() > 0) {
+      times.save(partitions.partitions().stream().map(Partition::id));
     }
   }
 
@@ -132,7 +179,8 @@ public final class Scrubber implements AutoCloseable {
       }
       Long at = suspects.get(id);
       if (at != null && now - at >= 0) {
-        if (scrub(id, this::ask)) {
+        Findings found = scrub(id, this::ask);
+        if (found != null && found.isIntact()) {
           suspects.remove(id);
         } else {
           suspects.put(id, time.nanos() + AGAIN_AFTER_MAX.toNanos());
@@ -141,27 +189,17 @@ public final class Scrubber implements AutoCloseable {
     }
   }
 
-  private boolean isDue(Partition partition) {
-    if (config.scrubInterval().isZero()) {
-      return false;
-    }
-    long now = time.nanos();
-    return now - due.computeIfAbsent(partition.id(), id -> now + pause(FIRST_AFTER_MAX)) >= 0;
-  }
-
   /** The scrub interval, capped at the given duration. */
   private long pause(Duration atMost) {
     return Math.min(config.scrubInterval().toNanos(), atMost.toNanos());
   }
 
-  /**
-   * Returns whether everything was read and found intact. An error does not stop later partitions.
-   */
-  private boolean scrub(PartitionId partition, ReplicaSource source) {
+  /** Returns null after an error, which must not stop later partitions. */
+  private @Nullable Findings scrub(PartitionId partition, ReplicaSource source) {
     try {
       RaftGroupInfo group = router.group(partition);
       if (group == null) {
-        return true;
+        return null;
       }
       List<ReplicaVerification> replicas =
           new PartitionVerifier(
@@ -175,13 +213,13 @@ public final class Scrubber implements AutoCloseable {
       LOG.debug("replicas scrubbed partition={} found={}", partition, found);
       found.repairable().forEach(replica -> repair(partition, replica, found.right()));
       found.unrepairable().forEach(replica -> reportUnrepairable(partition, replica));
-      return found.isIntact();
+      return found;
     } catch (CancellationException e) {
       LOG.debug("scrubbing stopped: the node is closing", e);
     } catch (RuntimeException e) {
       LOG.error("could not scrub replicas; retrying partition={}", partition, e);
     }
-    return false;
+    return null;
   }
 
   private void requireRunning() {

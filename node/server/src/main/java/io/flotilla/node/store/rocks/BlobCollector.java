@@ -11,10 +11,8 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
@@ -22,8 +20,6 @@ import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.WriteBatch;
-import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,10 +30,10 @@ import org.slf4j.LoggerFactory;
  * full disk. It may also rewrite one larger file, up to half of the free space. RocksDB's own
  * garbage collection selects files only by age, and would rewrite nearly everything.
  *
- * <p>A file is collected when a quarter of it is garbage, or 1/32 when disk space is low. Small
- * files are merged in the same way if there are very many: each flush makes one, however little it
- * has. This class also sets the {@link BlobFileSize}. Confined to one thread. It blocks writers
- * only while it rewrites one chunk of 1 MiB, and it pauses half of the time.
+ * <p>The {@link ReclaimPolicy} says how much garbage a file needs. Rewritten rows get files of
+ * their own. Among new rows, which often expire sooner, they would be rewritten again and again.
+ * Small files are merged in the same way if there are very many: each flush makes one, however
+ * little it has. This class also sets the {@link BlobFileSize}. Confined to one thread.
  */
 final class BlobCollector {
 
@@ -51,21 +47,19 @@ final class BlobCollector {
 
   private static final int GARBAGE_SHARE_MIN = 64;
 
-  private static final int SHARE = 4;
-  private static final int SHARE_WHEN_SHORT = 32;
-
-  /** Disk space counts as low when less than 1/SHORT of it is free. */
-  private static final int SHORT = 5;
-
   /** In seconds. An older snapshot counts as long-lived. */
   private static final int SNAPSHOT_OLD = 10;
 
+  /** Other writers wait while this much is copied in memory. */
   private static final int PIECE_BYTES = 1 << 20;
 
-  /** A step rewrites up to this much, or 1/256 of a large store, since it compacts all keys. */
+  /** Rewritten rows are flushed at this size, or at a third of the write buffers. */
+  private static final long FLUSH_BYTES_MAX = 64 << 20;
+
+  /** A step rewrites up to this much, or eight times all keys, since it compacts those. */
   private static final long STEP_BYTES = 1 << 30;
 
-  private static final int STEP_SHARE = 256;
+  private static final int STEP_TIMES_KEYS = 8;
 
   /** After a step without a result, the garbage must change by this share of all blob bytes. */
   private static final int CHANGE_SHARE = 1024;
@@ -78,56 +72,58 @@ final class BlobCollector {
 
   private static final long MERGE_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(15);
 
+  /** Nothing is freed during a step, so it ends after this time, or when space runs short. */
+  private static final long STEP_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
+
+  /** Closing the store waits for a pause. */
+  private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+
   private final RocksDB database;
   private final ColumnFamilyHandle table;
   private final Path directory;
-  private final Lock noWrites;
-  private final WriteOptions write;
+  private final RocksWrites writes;
   private final CompactRangeOptions compaction;
   private final int filesMax;
-  private final LongSupplier reclaimableBytes;
+  private final long flushBytes;
   private final BooleanSupplier closed;
   private boolean ended; // whether the last step ran to completion
   // The state when the last step started. If it is unchanged, another step is useless.
   private long garbageThen;
-  private int shareThen;
+  private double shareThen;
   private long freeThen;
   private boolean foundThen;
+  private boolean pausedThen;
 
   private long fileBytes = BlobFileSize.of(0);
   private long nextMergeNanos = System.nanoTime();
+  private long pauseEndNanos = System.nanoTime();
 
-  /**
-   * @param noWrites a lock that excludes all other writers
-   */
   BlobCollector(
       RocksDB database,
       ColumnFamilyHandle table,
       Path directory,
-      Lock noWrites,
-      WriteOptions write,
+      RocksWrites writes,
       CompactRangeOptions compaction,
       RocksSettings settings,
       BooleanSupplier closed) {
     this.filesMax = settings.blobFilesMax();
-    this.reclaimableBytes = settings.reclaimableBytes();
+    this.flushBytes = Math.min(FLUSH_BYTES_MAX, settings.writeBufferBytes() / 3);
     this.database = database;
     this.table = table;
     this.directory = directory;
-    this.noWrites = noWrites;
-    this.write = write;
+    this.writes = writes;
     this.compaction = compaction;
     this.closed = closed;
   }
 
   /** Frees some blob files. Returns whether more work may remain. */
-  boolean step() throws RocksDBException, IOException {
+  boolean step(ReclaimPolicy policy) throws RocksDBException, IOException {
     long all = database.getLongProperty(table, "rocksdb.live-blob-file-size");
     long oldestSnapshot = database.getLongProperty("rocksdb.oldest-snapshot-time");
     // While a replica is being copied, its snapshot pins the files.
     boolean pinned =
         oldestSnapshot > 0 && Time.SYSTEM.unixMs() / 1_000 - oldestSnapshot > SNAPSHOT_OLD;
-    boolean more = !pinned && collect(all);
+    boolean more = !pinned && collect(all, policy);
     if (fileBytes != BlobFileSize.of(all)) {
       fileBytes = BlobFileSize.of(all);
       database.setOptions(
@@ -136,30 +132,37 @@ final class BlobCollector {
     return more;
   }
 
-  private boolean collect(long all) throws RocksDBException, IOException {
-    FileStore disk = Files.getFileStore(directory);
-    long free = disk.getUsableSpace();
-    long room = Math.min(free / 4, Math.max(STEP_BYTES, all / STEP_SHARE));
-    boolean isShort = free + reclaimableBytes.getAsLong() < disk.getTotalSpace() / SHORT;
-    int share = isShort ? SHARE_WHEN_SHORT : SHARE;
+  private boolean collect(long all, ReclaimPolicy policy) throws RocksDBException, IOException {
+    long free = Files.getFileStore(directory).getUsableSpace();
+    long keyBytes = database.getLongProperty(table, "rocksdb.live-sst-files-size");
+    long room = Math.min(free / 4, Math.max(STEP_BYTES, STEP_TIMES_KEYS * keyBytes));
+    double share = policy.garbageShare();
     long garbage = database.getLongProperty(table, "rocksdb.live-blob-file-garbage-size");
     boolean changed = Math.abs(garbage - garbageThen) > (foundThen ? 0 : all / CHANGE_SHARE);
-    if (garbage >= Math.max(GARBAGE_MIN, share == SHARE ? all / GARBAGE_SHARE_MIN : 0)
-        && (changed || share != shareThen || free - free / 8 > freeThen)) {
+    boolean paused = System.nanoTime() - pauseEndNanos < 0;
+    if (garbage >= Math.max(GARBAGE_MIN, policy.isShort() ? 0 : all / GARBAGE_SHARE_MIN)
+        && (changed
+            || share < shareThen - shareThen / 8
+            || free - free / 8 > freeThen
+            || paused != pausedThen)) {
       garbageThen = garbage;
       shareThen = share;
       freeThen = free;
-      Stream<BlobFile> worst =
+      pausedThen = paused;
+      List<BlobFile> worst =
           files()
-              .filter(file -> file.garbage() * share >= file.bytes() && file.live() <= free / 2)
-              .sorted(Comparator.comparingDouble(file -> (double) file.live() / file.bytes()));
-      foundThen = writeAgain(worst, room);
+              .filter(file -> file.garbage() >= share * file.bytes() && file.live() <= free / 2)
+              .sorted(Comparator.comparingDouble(file -> (double) file.live() / file.bytes()))
+              .toList();
+      long freed = worst.stream().mapToLong(BlobFile::garbage).sum();
+      foundThen = (!paused || policy.isUrgent(freed, keyBytes)) && writeAgain(worst, room, policy);
       if (foundThen) {
+        pauseEndNanos = System.nanoTime() + ReclaimPolicy.nanosAfterKeys(keyBytes);
         return true;
       }
     }
     if (System.nanoTime() - nextMergeNanos >= 0
-        && share == SHARE
+        && !policy.isShort()
         && database.getLongProperty(table, "rocksdb.num-blob-files") > filesMax) {
       nextMergeNanos = System.nanoTime() + MERGE_PAUSE_NANOS;
       long small = Math.min(SMALL_BYTES, BlobFileSize.of(all) / 4);
@@ -170,7 +173,7 @@ final class BlobCollector {
               .limit(filesMax / MERGED_SHARE)
               .toList();
       // A merge may compact all keys, so a few small files are not worth one.
-      return smallest.size() == filesMax / MERGED_SHARE && writeAgain(smallest.stream(), room);
+      return smallest.size() == filesMax / MERGED_SHARE && writeAgain(smallest, room, policy);
     }
     return false;
   }
@@ -185,11 +188,11 @@ final class BlobCollector {
   }
 
   /** Rewrites the first files whose live rows fit in the room; at least one. False if none. */
-  private boolean writeAgain(Stream<BlobFile> candidates, long room)
+  private boolean writeAgain(List<BlobFile> candidates, long room, ReclaimPolicy policy)
       throws RocksDBException, IOException {
     List<BlobFile> files = new ArrayList<>();
     long bytes = 0;
-    for (BlobFile file : candidates.toList()) {
+    for (BlobFile file : candidates) {
       bytes += file.live();
       if (bytes > room && !files.isEmpty()) {
         break;
@@ -200,13 +203,19 @@ final class BlobCollector {
       return false;
     }
     long started = System.nanoTime();
-    Span span = new Span();
+    LiveRows rows = new LiveRows(policy);
     ended = false;
-    for (BlobFile file : files) {
-      writeAgain(file, span);
+    FileStore disk = Files.getFileStore(directory);
+    long freeMin = disk.getUsableSpace() / 4 * 3;
+    for (int done = 1; done <= files.size(); done++) {
+      rows.addAll(files.get(done - 1));
+      if (System.nanoTime() - started > STEP_NANOS_MAX || disk.getUsableSpace() < freeMin) {
+        files.subList(done, files.size()).clear();
+      }
     }
-    if (span.first != null) {
-      database.compactRange(table, span.first, span.last, compaction);
+    rows.rewrite();
+    if (rows.first != null) {
+      database.compactRange(table, rows.first, rows.last, compaction);
     }
     ended = true;
     LOG.info(
@@ -218,46 +227,64 @@ final class BlobCollector {
     return true;
   }
 
-  private void writeAgain(BlobFile file, Span span) throws RocksDBException, IOException {
-    try (BlobFile.Reader reader = file.open(directory)) {
-      while (reader.hasNext() && !closed.getAsBoolean()) {
-        List<BlobFile.Row> piece = new ArrayList<>();
-        for (long bytes = 0; bytes < PIECE_BYTES && reader.hasNext(); ) {
-          BlobFile.Row row = reader.next();
-          bytes += row.value.length;
-          piece.add(row);
-        }
-        long started = System.nanoTime();
-        writeAgain(piece, span);
-        LockSupport.parkNanos(System.nanoTime() - started);
-      }
-    } catch (NoSuchFileException e) {
-      LOG.debug("blob file was already deleted", e);
-    }
-  }
+  /**
+   * Finds the live rows of files first, and then rewrites many of them at once, between two
+   * flushes. So few new rows get among them.
+   */
+  private final class LiveRows {
+    private final ReclaimPolicy policy;
+    private final List<List<byte[]>> pieces = new ArrayList<>();
+    private long bytes;
+    private long pieceEnd;
+    private long startedNanos = System.nanoTime();
 
-  /** Rewrites only unchanged rows. The others were deleted, or are now in another file. */
-  private void writeAgain(List<BlobFile.Row> piece, Span span) throws RocksDBException {
-    noWrites.lock();
-    try (WriteBatch rows = new WriteBatch()) {
-      for (BlobFile.Row row : piece) {
-        if (Arrays.equals(database.get(table, row.key), row.value)) {
-          rows.put(table, row.key, row.value);
-          span.add(row.key);
-        }
-      }
-      database.write(write, rows);
-    } finally {
-      noWrites.unlock();
-    }
-  }
-
-  /** The range of rewritten keys, from the lowest to the highest. */
-  private static final class Span {
+    // The lowest and the highest key so far.
     byte @Nullable [] first;
     byte @Nullable [] last;
 
-    void add(byte[] key) {
+    LiveRows(ReclaimPolicy policy) {
+      this.policy = policy;
+    }
+
+    void addAll(BlobFile file) throws RocksDBException, IOException {
+      try (BlobFile.Reader reader = file.open(directory)) {
+        while (reader.hasNext() && !closed.getAsBoolean()) {
+          BlobFile.Row row = reader.next();
+          if (Arrays.equals(database.get(table, row.key), row.value)) {
+            add(row.key, row.value.length);
+          }
+          if (bytes >= flushBytes) {
+            rewrite();
+          }
+        }
+      } catch (NoSuchFileException e) {
+        LOG.debug("blob file was already deleted", e);
+      }
+    }
+
+    void rewrite() throws RocksDBException {
+      if (!pieces.isEmpty() && !closed.getAsBoolean()) {
+        writes.startFlush();
+        for (List<byte[]> piece : pieces) {
+          writes.rewrite(piece);
+        }
+        writes.flush();
+        LockSupport.parkNanos(
+            Math.min(PAUSE_NANOS_MAX, policy.pauseAfterBlobs(System.nanoTime() - startedNanos)));
+      }
+      pieces.clear();
+      bytes = 0;
+      pieceEnd = 0;
+      startedNanos = System.nanoTime();
+    }
+
+    private void add(byte[] key, int size) {
+      if (bytes >= pieceEnd) {
+        pieces.add(new ArrayList<>());
+        pieceEnd = bytes + PIECE_BYTES;
+      }
+      pieces.get(pieces.size() - 1).add(key);
+      bytes += size;
       if (first == null || Arrays.compareUnsigned(key, first) < 0) {
         first = key;
       }

@@ -14,6 +14,7 @@ import org.rocksdb.CompactionStyle;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
 import org.rocksdb.WALRecoveryMode;
@@ -36,6 +37,7 @@ final class RocksOptions implements AutoCloseable {
   final DBOptions database;
   final WriteOptions write;
   final FlushOptions flush;
+  final FlushOptions startFlush;
 
   /**
    * @param directWrites whether files can be written with direct I/O
@@ -49,6 +51,7 @@ final class RocksOptions implements AutoCloseable {
     this.write = own(new WriteOptions()).setDisableWAL(true).setSync(false);
     // allowWriteStall false: delay the flush rather than stall the writers of all partitions.
     this.flush = own(new FlushOptions()).setWaitForFlush(true).setAllowWriteStall(false);
+    this.startFlush = own(new FlushOptions()).setWaitForFlush(false).setAllowWriteStall(false);
   }
 
   @SuppressWarnings("deprecation") // max_background_jobs: two flushes mean six compactions.
@@ -113,6 +116,10 @@ final class RocksOptions implements AutoCloseable {
           .setTargetFileSizeBase(2 * MIB)
           .setTargetFileSizeMultiplier(2);
     }
+    if (table
+        == Table.KEYS) { // Searching the memtable in vain took a quarter of compaction's time.
+      options.setMemtablePrefixBloomSizeRatio(0.02).setMemtableWholeKeyFiltering(true);
+    }
     return table == Table.EVENTS
         ? events(options)
         : options.setCompressionType(CompressionType.LZ4_COMPRESSION);
@@ -143,6 +150,16 @@ final class RocksOptions implements AutoCloseable {
             .setBlockSize(16 << 10)
             .setChecksumType(ChecksumType.kXXH3)
             .setFormatVersion(5);
+    if (table == Table.KEYS) {
+      // Compaction reads random rows of a table that may be far larger than the cache. Each read
+      // would load a file's whole filter and index, which take megabytes. So both are partitioned.
+      format
+          .setBlockSize(4 << 10)
+          .setIndexType(IndexType.kTwoLevelIndexSearch)
+          .setPartitionFilters(true)
+          .setCacheIndexAndFilterBlocksWithHighPriority(true)
+          .setPinTopLevelIndexAndFilter(true);
+    }
     // EVENTS and TIMES are read by scans, which no filter helps; the others by point reads.
     return table == Table.EVENTS || table == Table.TIMES
         ? format

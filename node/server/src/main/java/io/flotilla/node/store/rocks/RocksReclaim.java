@@ -5,6 +5,7 @@ import io.flotilla.node.store.Table;
 import io.flotilla.task.TaskThread;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -12,7 +13,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.locks.Lock;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import org.rocksdb.ColumnFamilyHandle;
@@ -21,7 +21,6 @@ import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
-import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,7 +35,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A compaction rewrites all keys of the files that overlap the range. So a range is compacted
  * only after enough of it was deleted. Otherwise a log that is trimmed in small steps would cost
- * more writes than it frees space.
+ * more writes than it frees space. Trims touch nearly all files, so they also wait for the {@link
+ * ReclaimPolicy}.
  */
 final class RocksReclaim {
 
@@ -83,6 +83,11 @@ final class RocksReclaim {
           sum < 0 ? Long.MAX_VALUE : sum);
     }
 
+    /** Such a range is that of a deleted partition. It never waits. */
+    boolean hasUnknownSize() {
+      return bytes == Long.MAX_VALUE;
+    }
+
     boolean touches(LiveFileMetaData file) {
       return Arrays.compareUnsigned(file.largestKey(), from) >= 0
           && Arrays.compareUnsigned(file.smallestKey(), to) < 0;
@@ -92,6 +97,8 @@ final class RocksReclaim {
   private final RocksDB database;
   private final Function<Table, ColumnFamilyHandle> handles;
   private final ReferenceCount uses;
+  private final Path directory;
+  private final RocksSettings settings;
   private final CompactRangeOptions options;
   private final CompactRangeOptions everything;
   private final BlobCollector blobs;
@@ -102,23 +109,22 @@ final class RocksReclaim {
   private final TaskThread thread =
       new TaskThread("flotilla-reclaim", "could not reclaim the space of deleted rows");
   private boolean begun;
+  private long pauseEndNanos = System.nanoTime();
   private boolean more; // whether blob files remain to be collected
   private volatile boolean closed;
 
-  /**
-   * @param noWrites a lock that excludes all other writers
-   */
   RocksReclaim(
       RocksDB database,
       Function<Table, ColumnFamilyHandle> handles,
       Path directory,
       ReferenceCount uses,
-      Lock noWrites,
-      WriteOptions write,
+      RocksWrites writes,
       RocksSettings settings) {
     this.database = database;
     this.handles = handles;
     this.uses = uses;
+    this.directory = directory;
+    this.settings = settings;
     this.options =
         new CompactRangeOptions()
             // Other compactions continue concurrently, and writers are not stalled.
@@ -136,8 +142,7 @@ final class RocksReclaim {
             database,
             handles.apply(Table.EVENTS),
             directory,
-            noWrites,
-            write,
+            writes,
             options,
             settings,
             () -> closed);
@@ -159,6 +164,16 @@ final class RocksReclaim {
     }
   }
 
+  /** The deleted bytes that wait for a compaction, as far as they are known. */
+  long waitingBytes() {
+    synchronized (waiting) {
+      return waiting.stream()
+          .filter(one -> !one.hasUnknownSize())
+          .mapToLong(one -> one.bytes)
+          .sum();
+    }
+  }
+
   private void reclaimDue() {
     if (!begun) {
       begun = true;
@@ -172,12 +187,13 @@ final class RocksReclaim {
   }
 
   private void compactWhatIsDue() {
+    ReclaimPolicy policy = policy();
     List<Range> ranges;
     synchronized (waiting) {
       ranges = List.copyOf(waiting);
       waiting.clear();
     }
-    List<Range> due = due(ranges);
+    List<Range> due = due(ranges, policy);
     due.forEach(this::compact);
     if (!due.isEmpty()) {
       for (Table table : Table.values()) {
@@ -194,9 +210,19 @@ final class RocksReclaim {
     }
   }
 
+  private ReclaimPolicy policy() {
+    try {
+      return ReclaimPolicy.of(Files.getFileStore(directory), settings);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   /** The ranges that are worth compacting now. The others keep waiting. */
-  private List<Range> due(List<Range> ranges) {
+  private List<Range> due(List<Range> ranges, ReclaimPolicy policy) {
     List<Range> due = new ArrayList<>();
+    List<Range> trimmed = new ArrayList<>();
+    long keyBytes = 0;
     for (Table table : Table.values()) {
       List<Range> here = ranges.stream().filter(range -> range.table == table).toList();
       List<LiveFileMetaData> files = here.isEmpty() ? List.of() : files(table);
@@ -204,12 +230,23 @@ final class RocksReclaim {
       for (Range range :
           merged(here, (one, next) -> files.stream().noneMatch(f -> between(one, f, next)))) {
         long cost = files.stream().filter(range::touches).mapToLong(LiveFileMetaData::size).sum();
-        if (range.bytes >= BYTES_MIN && cost / COST_MAX <= range.bytes) {
+        if (range.hasUnknownSize()) {
           due.add(range);
+        } else if (range.bytes >= BYTES_MIN && cost / COST_MAX <= range.bytes) {
+          trimmed.add(range);
+          keyBytes += cost;
         } else {
           ask(table, range.from, range.to, range.bytes);
         }
       }
+    }
+    long garbage = trimmed.stream().mapToLong(range -> range.bytes).sum();
+    if (garbage > 0
+        && (System.nanoTime() - pauseEndNanos >= 0 || policy.isUrgent(garbage, keyBytes))) {
+      pauseEndNanos = System.nanoTime() + ReclaimPolicy.nanosAfterKeys(keyBytes);
+      due.addAll(trimmed);
+    } else {
+      trimmed.forEach(range -> ask(range.table, range.from, range.to, range.bytes));
     }
     return due;
   }
@@ -219,17 +256,21 @@ final class RocksReclaim {
         && Arrays.compareUnsigned(file.largestKey(), next.from) < 0;
   }
 
-  /** Merges adjacent ranges for which the predicate is true. */
+  /** Merges adjacent ranges of the same kind for which the predicate is true. */
   private static List<Range> merged(List<Range> ranges, BiPredicate<Range, Range> together) {
     ArrayDeque<Range> merged = new ArrayDeque<>();
     ranges.stream()
         .sorted(
             Comparator.comparing((Range range) -> range.table)
+                .thenComparing(Range::hasUnknownSize)
                 .thenComparing(range -> range.from, Arrays::compareUnsigned))
         .forEach(
             next -> {
               Range last = merged.peekLast();
-              if (last != null && last.table == next.table && together.test(last, next)) {
+              if (last != null
+                  && last.table == next.table
+                  && last.hasUnknownSize() == next.hasUnknownSize()
+                  && together.test(last, next)) {
                 merged.removeLast();
                 merged.add(last.and(next));
               } else {
@@ -297,7 +338,7 @@ final class RocksReclaim {
 
   private void collect() {
     try {
-      more = blobs.step();
+      more = blobs.step(policy());
     } catch (RocksDBException e) {
       failed(Table.EVENTS, e);
     } catch (IOException e) {

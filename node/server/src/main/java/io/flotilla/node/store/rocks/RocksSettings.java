@@ -11,7 +11,8 @@ import java.util.function.LongSupplier;
  *     means fewer and bigger files, and more to replay from the Raft log after a crash
  * @param openFilesMax maximum number of open files. If too small, files are reopened repeatedly
  * @param blobFilesMax small blob files are merged while there are more blob files than this
- * @param reclaimableBytes disk space that others free when it is needed, so it counts as free
+ * @param reclaimableBytes disk space that others free when it is needed, so it counts as free;
+ *     negative if they need more than that
  */
 public record RocksSettings(
     long memoryBytes,

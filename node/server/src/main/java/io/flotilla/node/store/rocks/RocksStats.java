@@ -20,17 +20,23 @@ final class RocksStats {
   private RocksStats() {}
 
   static StoreStats read(
-      RocksDB database, Collection<ColumnFamilyHandle> tables, Cache cache, long cacheSize)
+      RocksDB database,
+      Collection<ColumnFamilyHandle> tables,
+      Cache cache,
+      long cacheSize,
+      long deletedBytes)
       throws RocksDBException {
     Map<String, String> whole = database.getMapProperty("rocksdb.dbstats");
     long pending = 0;
     long indexes = 0;
     long files = 0;
+    long garbage = deletedBytes;
     for (ColumnFamilyHandle table : tables) {
       pending += database.getLongProperty(table, "rocksdb.estimate-pending-compaction-bytes");
       indexes += database.getLongProperty(table, "rocksdb.estimate-table-readers-mem");
       files += database.getLongProperty(table, "rocksdb.live-sst-files-size");
       files += database.getLongProperty(table, "rocksdb.live-blob-file-size");
+      garbage += database.getLongProperty(table, "rocksdb.live-blob-file-garbage-size");
     }
     return new StoreStats(
         Long.parseLong(whole.getOrDefault(STALLS, "0")),
@@ -39,6 +45,7 @@ final class RocksStats {
         cacheSize,
         indexes,
         files,
+        garbage,
         database.getLongProperty("rocksdb.num-running-flushes")
             + database.getLongProperty("rocksdb.num-running-compactions"));
   }

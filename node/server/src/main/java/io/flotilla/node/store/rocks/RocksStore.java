@@ -21,8 +21,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.ReadWriteLock;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -60,8 +58,7 @@ public final class RocksStore implements Store {
       new Semaphore(
           (int) Math.max(1, Runtime.getRuntime().maxMemory() / HEAP_PER_LARGE_BATCH), true);
   private final AtomicLong bytesSinceFlush = new AtomicLong();
-  // Writers share this lock. A rewrite of unchanged rows takes it exclusively.
-  private final ReadWriteLock writes = new ReentrantReadWriteLock();
+  private final RocksWrites writes;
   private final RocksReclaim reclaim;
   private final BiConsumer<String, Throwable> broken;
   private final Path directory;
@@ -76,15 +73,9 @@ public final class RocksStore implements Store {
     this.options = options;
     this.database = database;
     this.handles = handles;
+    this.writes = new RocksWrites(database, options, handles);
     this.reclaim =
-        new RocksReclaim(
-            database,
-            this::handle,
-            directory,
-            uses,
-            writes.writeLock(),
-            options.write,
-            options.settings);
+        new RocksReclaim(database, this::handle, directory, uses, writes, options.settings);
     this.broken = broken;
   }
 
@@ -194,15 +185,8 @@ public final class RocksStore implements Store {
   @Override
   public void commit(WriteBatch batch) {
     OverlayBatch overlay = (OverlayBatch) batch;
-    try (ReferenceCount.Use use = uses.begin();
-        org.rocksdb.WriteBatch rows = new org.rocksdb.WriteBatch((int) overlay.bytes())) {
-      overlay.writeTo(new RocksSink(rows, handles));
-      writes.readLock().lock();
-      try {
-        database.write(options.write, rows);
-      } finally {
-        writes.readLock().unlock();
-      }
+    try (ReferenceCount.Use use = uses.begin()) {
+      writes.write(overlay);
       bytesSinceFlush.addAndGet(overlay.bytes());
     } catch (RocksDBException e) {
       throw broken(new RocksFault("cannot write " + overlay.bytes() + " bytes to the store", e));
@@ -215,7 +199,7 @@ public final class RocksStore implements Store {
   public void flush() {
     try (ReferenceCount.Use use = uses.begin()) {
       long before = bytesSinceFlush.get();
-      database.flush(options.flush, List.copyOf(handles.values()));
+      writes.flush();
       bytesSinceFlush.addAndGet(-before);
     } catch (RocksDBException e) {
       throw broken(new RocksFault("cannot flush the store", e));
@@ -250,7 +234,11 @@ public final class RocksStore implements Store {
   public StoreStats numbers() {
     try (ReferenceCount.Use use = uses.begin()) {
       return RocksStats.read(
-          database, handles.values(), options.cache, options.settings.memoryBytes());
+          database,
+          handles.values(),
+          options.cache,
+          options.settings.memoryBytes(),
+          reclaim.waitingBytes());
     } catch (RocksDBException e) {
       throw RocksFault.ofRead("cannot read the store's statistics", e);
     }

@@ -1,0 +1,94 @@
+package io.flotilla.node.store.rocks;
+
+import static java.util.Objects.requireNonNull;
+
+import io.flotilla.node.store.OverlayBatch;
+import io.flotilla.node.store.Table;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
+
+/**
+ * All writes to the database. Garbage collection writes rows again while others may change or
+ * delete them, and must never bring an old value back. A lock around its reads would make all
+ * writers wait for the disk. So it announces its keys first, and writers strike out those that they
+ * change. Thread-safe; only one thread may rewrite.
+ */
+final class RocksWrites {
+  private final RocksDB database;
+  private final RocksOptions options;
+  private final Map<Table, ColumnFamilyHandle> handles;
+
+  /** Writers share this lock. A rewrite takes it exclusively. */
+  private final ReadWriteLock lock = new ReentrantReadWriteLock();
+
+  /** The keys of table EVENTS that are about to be rewritten, and have not changed. */
+  private final NavigableSet<byte[]> unchanged =
+      new ConcurrentSkipListSet<>(Arrays::compareUnsigned);
+
+  RocksWrites(RocksDB database, RocksOptions options, Map<Table, ColumnFamilyHandle> handles) {
+    this.database = database;
+    this.options = options;
+    this.handles = handles;
+  }
+
+  void write(OverlayBatch batch) throws RocksDBException {
+    try (WriteBatch rows = new WriteBatch((int) batch.bytes())) {
+      batch.writeTo(new RocksSink(rows, handles));
+      lock.readLock().lock();
+      try {
+        database.write(options.write, rows);
+        if (!unchanged.isEmpty()) { // A key that is announced later is read with this change.
+          batch.removeChanged(Table.EVENTS, unchanged);
+        }
+      } finally {
+        lock.readLock().unlock();
+      }
+    }
+  }
+
+  /** Writes rows of table EVENTS again, so that the next flush puts them into a new blob file. */
+  void rewrite(List<byte[]> keys) throws RocksDBException {
+    ColumnFamilyHandle events = requireNonNull(handles.get(Table.EVENTS));
+    unchanged.addAll(keys);
+    try (WriteBatch rows = new WriteBatch()) {
+      List<byte @Nullable []> values = new ArrayList<>();
+      for (byte[] key : keys) {
+        values.add(database.get(events, key));
+      }
+      lock.writeLock().lock();
+      try {
+        for (int i = 0; i < keys.size(); i++) {
+          if (values.get(i) != null && unchanged.contains(keys.get(i))) {
+            rows.put(events, keys.get(i), values.get(i));
+          }
+        }
+        database.write(options.write, rows);
+      } finally {
+        lock.writeLock().unlock();
+      }
+    } finally {
+      unchanged.clear();
+    }
+  }
+
+  /** Flushes all tables, so that they stay consistent, and waits for that. */
+  void flush() throws RocksDBException {
+    database.flush(options.flush, List.copyOf(handles.values()));
+  }
+
+  /** Only starts such a flush. Later rows go to other files. */
+  void startFlush() throws RocksDBException {
+    database.flush(options.startFlush, List.copyOf(handles.values()));
+  }
+}

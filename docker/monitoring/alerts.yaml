@@ -148,6 +148,43 @@ groups:
           description: "A restore would lack the last {{ $value | humanizeDuration }}. 0 means that the metadata has no leader."
           runbook_url: docs/operating/alerts.md#flotillabackupbehind
 
+      - alert: FlotillaBackupDamaged
+        expr: >-
+          max by (job) (flotilla_backup_lost_objects) > 0
+          or 0 * (max by (job) (flotilla_backup_loss_age_seconds) > 0 < 86400)
+        labels: {severity: warn}
+        annotations:
+          summary: The backup of {{ $labels.job }} has lost objects.
+          description: "Earlier points may not be restorable. At least {{ $value }} objects are not replaced yet."
+          runbook_url: docs/operating/alerts.md#flotillabackupdamaged
+
+      - alert: FlotillaBackupStopped
+        expr: max by (job) (flotilla_backup_stopped_seconds) > 300
+        labels: {severity: warn}
+        annotations:
+          summary: The backup of {{ $labels.job }} is stopped.
+          description: "A restore would lack the last {{ $value | humanizeDuration }}."
+          runbook_url: docs/operating/alerts.md#flotillabackupstopped
+
+      - alert: FlotillaBackupWindowShrinks
+        expr: max by (job) (flotilla_backup_next_keep_seconds) > 0
+        labels: {severity: warn}
+        annotations:
+          summary: The backup of {{ $labels.job }} is about to delete history.
+          description: "It will keep only the last {{ $value | humanizeDuration }}."
+          runbook_url: docs/operating/alerts.md#flotillabackupwindowshrinks
+
+      - alert: FlotillaStandbyBehind
+        expr: >-
+          max by (job) (flotilla_standby_lag_seconds) > 300
+          or max by (job) (flotilla_standby_lag_seconds) > 0 and max by (job) (flotilla_restores_failed) > 0
+        for: 5m
+        labels: {severity: warn}
+        annotations:
+          summary: The standby {{ $labels.job }} is behind, or a topic has stopped following.
+          description: "It last had the newest point {{ $value | humanizeDuration }} ago."
+          runbook_url: docs/operating/alerts.md#flotillastandbybehind
+
       - alert: FlotillaLeadershipFlapping
         expr: max by (job) (flotilla_raft_group_leader_changes) > 3
         for: 10m

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param keep how long a point stays restorable
  * @param interval the time between two points
  * @param started null if it never ran
- * @param restorableFrom the oldest point; null if none is known
+ * @param restorableFrom the oldest point, or the last loss if that is later; null if none is known
  * @param restorableTo all that was acknowledged before this time is restorable; null if no such
  *     time is known
  * @param clock the metadata leader's time when it responded
@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * @param missedEvents events that were deleted before their upload, since this metadata leader
  *     began
  * @param excludedTopics how many topics were created with {@code backup=false}
+ * @param stopped when it was stopped; null if it runs, or never ran
+ * @param nextKeep a shorter window that is not in force yet; null: none
+ * @param loss the last object that was found missing or damaged; null: none within the window
  */
 public record BackupStatus(
     boolean running,
@@ -45,7 +48,15 @@ public record BackupStatus(
     String foreignPoint,
     List<String> lostObjects,
     long missedEvents,
-    int excludedTopics) {
+    int excludedTopics,
+    @Nullable Instant stopped,
+    @Nullable NextKeep nextKeep,
+    @Nullable Loss loss) {
+  /** A shorter window, and when it takes effect and deletes the older points. */
+  public record NextKeep(Duration keep, Instant from) {}
+
+  /** A lost object, as text. Even if it is replaced, the points before that time may need it. */
+  public record Loss(String what, Instant at) {}
 
   /**
    * A Raft group whose newest events are not restorable.

@@ -46,7 +46,8 @@ public interface Backups {
    *
    * @param url {@code s3://BUCKET/PREFIX}, or the absolute path of a folder that all nodes share;
    *     empty: the URL of the last backup, or else the nodes' setting {@code backup.url}
-   * @param keep how long a point stays restorable, 1 s to 100 years; null: unchanged, or 7 days
+   * @param keep how long a point stays restorable, 1 s to 100 years; null: unchanged, or 7 days. A
+   *     shorter time takes effect after the nodes' setting {@code backup.keep-delay}
    * @param interval the time between two points, 100 ms to 1 h; null: unchanged, or 10 s
    */
   Started start(String url, @Nullable Duration keep, @Nullable Duration interval);
@@ -59,7 +60,8 @@ public interface Backups {
 
   /**
    * Returns when all that was acknowledged before the call is restorable. Fails with NO_BACKUP, or
-   * with BACKUP_INCOMPLETE if a Raft group is still behind in the end. Safe to repeat.
+   * with BACKUP_INCOMPLETE if a Raft group is still behind in the end, or with BACKUP_DAMAGED if
+   * the bucket has lost evicted events. Safe to repeat.
    */
   BackupPoint backUpNow(Duration within);
 

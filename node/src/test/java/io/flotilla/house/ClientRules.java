@@ -24,11 +24,17 @@ final class ClientRules {
           .should()
           .dependOnClassesThat(resideInAnyPackage(NODE + "..", "org.apache.ratis.."));
 
+  /**
+   * Without a cluster, the launcher gives the server's answers to the command line as a client
+   * would.
+   */
   @ArchTest
   static final ArchRule onlyTheClientKnowsItsInternals =
       noClasses()
           .that()
           .resideOutsideOfPackage("io.flotilla.client..")
+          .and()
+          .doNotHaveSimpleName("BundledServer")
           .should()
           .dependOnClassesThat(resideInAPackage(CLIENT + ".."));
 

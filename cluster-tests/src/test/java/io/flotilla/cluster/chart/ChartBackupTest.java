@@ -38,7 +38,15 @@ class ChartBackupTest {
     assertThat(Chart.node(1, all, folder).backup())
         .isEqualTo(
             new BackupConfig(
-                "s3://acme/prod", true, "https://minio:9000", "eu", Duration.ofMinutes(5)));
+                "s3://acme/prod",
+                true,
+                "https://minio:9000",
+                "eu",
+                Duration.ofMinutes(5),
+                "",
+                "",
+                Duration.ofDays(1),
+                Duration.ofDays(30)));
     var pod = only(StatefulSet.class, all).getSpec().getTemplate().getSpec();
     for (String key : List.of("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")) {
       assertThat(pod.getContainers().get(0).getEnv())

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.flotilla.node.bucket.Minio;
+import io.flotilla.node.bucket.S3Server;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -39,7 +39,7 @@ class BucketLibrariesTest {
 
   @Test
   void aNodeWithoutCredentialsSaysHowToGiveIt() throws Exception {
-    assertThat(run(Map.of(), "http://127.0.0.1:1", Minio.URL))
+    assertThat(run(Map.of(), "http://127.0.0.1:1", S3Server.URL))
         .contains("has no credentials; set AWS_ACCESS_KEY_ID");
   }
 
@@ -49,8 +49,8 @@ class BucketLibrariesTest {
     HttpServer sts =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     sts.start();
-    try (Minio minio = Minio.start(folder.resolve("minio"))) {
-      Minio.Keys keys = minio.keysFor("s3:*");
+    try (S3Server minio = S3Server.minio(folder.resolve("minio"))) {
+      S3Server.Keys keys = minio.keysFor("s3:*");
       sts.createContext("/", exchange -> exchangeToken(exchange, keys));
       Path token = Files.writeString(folder.resolve("token"), "token-of-the-pod");
       Map<String, String> pod =
@@ -64,10 +64,10 @@ class BucketLibrariesTest {
               "AWS_ENDPOINT_URL_STS",
               "http://127.0.0.1:" + sts.getAddress().getPort());
 
-      assertThat(run(pod, minio.config().endpoint(), Minio.URL)).contains("has [a]", "ello");
+      assertThat(run(pod, minio.config().endpoint(), S3Server.URL)).contains("has [a]", "ello");
 
       Files.writeString(token, "token-of-a-stranger");
-      assertThat(run(pod, minio.config().endpoint(), Minio.URL))
+      assertThat(run(pod, minio.config().endpoint(), S3Server.URL))
           .contains("web identity gave no credentials: Not authorized")
           .doesNotContain("token-of");
     } finally {
@@ -75,7 +75,7 @@ class BucketLibrariesTest {
     }
   }
 
-  private static void exchangeToken(HttpExchange exchange, Minio.Keys keys) throws IOException {
+  private static void exchangeToken(HttpExchange exchange, S3Server.Keys keys) throws IOException {
     boolean known =
         new String(exchange.getRequestBody().readAllBytes(), UTF_8).contains("token-of-the-pod");
     String answer =

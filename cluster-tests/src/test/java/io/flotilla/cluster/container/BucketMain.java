@@ -15,7 +15,17 @@ final class BucketMain {
 
   public static void main(String[] arguments) {
     try (Buckets buckets =
-        new Buckets(new BackupConfig("", false, arguments[0], "", Duration.ofMinutes(1)))) {
+        new Buckets(
+            new BackupConfig(
+                "",
+                false,
+                arguments[0],
+                "",
+                Duration.ofMinutes(1),
+                "",
+                "",
+                Duration.ofDays(1),
+                Duration.ofDays(30)))) {
       for (String url : List.of(arguments).subList(1, arguments.length)) {
         Bucket bucket = buckets.open(url);
         bucket.put("a/b", ByteString.copyFromUtf8("hello"));

@@ -78,6 +78,30 @@ class AlertRulesTest {
   }
 
   @Test
+  void lossesStopsShorterWindowsAndLateStandbysFire() throws Exception {
+    String one =
+        """
+          - interval: 1m
+            input_series:
+              - {series: 'flotilla_%s{job="f"}', values: '%dx30'}
+            promql_expr_test:
+              - expr: count(ALERTS{alertstate="firing", alertname="Flotilla%s"})
+                eval_time: 20m
+                exp_samples: [%s]
+        """;
+    String fires = "{labels: '{}', value: 1}";
+    evaluate(
+        one.formatted("backup_lost_objects", 1, "BackupDamaged", fires)
+            + one.formatted("backup_loss_age_seconds", 60, "BackupDamaged", fires)
+            + one.formatted("backup_loss_age_seconds", 0, "BackupDamaged", "")
+            + one.formatted("backup_loss_age_seconds", 90_000, "BackupDamaged", "")
+            + one.formatted("backup_stopped_seconds", 400, "BackupStopped", fires)
+            + one.formatted("backup_next_keep_seconds", 60, "BackupWindowShrinks", fires)
+            + one.formatted("standby_lag_seconds", 400, "StandbyBehind", fires)
+            + one.formatted("standby_lag_seconds", 5, "StandbyBehind", ""));
+  }
+
+  @Test
   void openEventsAlertBeforeAndAfterRetentionRemovesThemButNotWhenALeaderMoves()
       throws IOException {
     String one =

@@ -117,6 +117,36 @@ class BackupCommandsTest {
   }
 
   @Test
+  void severalTopicsAreRestoredByOneCommand() {
+    run(0, "publish bills --create --value paid");
+
+    assertThat(follow(run(0, "topic delete orders bills --yes")))
+        .contains("restored topic orders", "restored topic bills");
+
+    assertThat(run(1, "topic restore unknown orders"))
+        .contains("topic unknown: ", "topic orders: ");
+  }
+
+  @Test
+  void listAndVerifyNeedNoCluster() {
+    run(0, "backup now");
+    assertThat(withoutCluster(0, "backup list " + bucket)).contains("orders");
+    assertThat(withoutCluster(0, "backup verify " + bucket))
+        .contains("3 events", "can be restored");
+    assertThat(withoutCluster(1, "backup verify " + dir.resolve("a"))).contains("has no backup");
+  }
+
+  private static String withoutCluster(int exitCode, String line) {
+    var out = new ByteArrayOutputStream();
+    int code =
+        Main.run(
+            (line + " --server 127.0.0.1:1").split(" ", -1),
+            new Terminal(InputStream.nullInputStream(), out, out, "", Map.of()));
+    assertThat(code).as(out.toString(StandardCharsets.UTF_8)).isEqualTo(exitCode);
+    return out.toString(StandardCharsets.UTF_8);
+  }
+
+  @Test
   void aTrimIsUndoneByTheCommandThatItPrints() {
     follow(run(0, "topic trim orders --before 2 --yes"));
 

@@ -102,6 +102,7 @@ final class BackedCluster implements AutoCloseable {
   BackedCluster(Path dir, Map<String, String> settings) throws Exception {
     List<ClusterNode> self = LocalCluster.addresses(1);
     Map<String, String> all = new HashMap<>(settings);
+    all.putIfAbsent("FLOTILLA_BACKUP_KEEP_DELAY", "0s");
     all.put("FLOTILLA_NODE_ID", "1");
     all.put("FLOTILLA_NODE_DIR", dir.toString());
     all.put("FLOTILLA_CLUSTER_NODES", self.get(0).toString());
@@ -132,6 +133,11 @@ final class BackedCluster implements AutoCloseable {
                 .setKeepMs(keep.toMillis())
                 .setIntervalMs(200)
                 .build());
+  }
+
+  /** Runs the command line, and returns its output. */
+  String run(int exitCode, String line) {
+    return nodes.flotilla(exitCode, line.split(" ", -1));
   }
 
   void stop() {

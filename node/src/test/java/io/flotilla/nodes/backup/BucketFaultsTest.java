@@ -13,13 +13,16 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.google.common.collect.Iterators;
 import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.protobuf.ByteString;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.bucket.FaultyBucket;
+import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.flotilla.proto.v1.Partition;
 import io.flotilla.proto.v1.RestoreClusterRequest;
 import io.flotilla.proto.v1.RestoreTopicRequest;
+import io.flotilla.proto.v1.TopicSettings;
 import io.flotilla.proto.v1.VerifyBackupRequest;
 import io.flotilla.proto.v1.VerifyBackupResponse;
 import io.grpc.StatusRuntimeException;
@@ -349,13 +352,46 @@ class BucketFaultsTest {
 
     source.publish("orders", "b");
 
-    assertThat(rejected(ERROR_REASON_BUCKET_UNAVAILABLE, source::now)).contains("not mounted");
+    assertThat(rejected(ERROR_REASON_BUCKET_UNAVAILABLE, source::now))
+        .containsPattern("node \\d: .* not mounted");
     assertThat(source.status().getLostObjectsList()).isEmpty();
     assertThat(url).isEmptyDirectory();
 
     Files.move(unmounted, url, StandardCopyOption.ATOMIC_MOVE);
     source.now();
     assertAllIsRestored();
+  }
+
+  @Test
+  void aMebibyteInOneRoundIsUploadedOnlyOnce() throws IOException {
+    source.run(0, "backup start --interval 1h");
+    source.now();
+
+    source.publishLarge("orders", 8);
+    source.now();
+
+    assertThat(files(url, "s-")).isNotEmpty();
+  }
+
+  @Test
+  void aRestoreImportsTheManifestsOfSeveralRaftGroupsSideBySide() {
+    source.create("wide", 3, TopicSettings.newBuilder());
+    source.now();
+    for (int partition = 0; partition < 3; partition++) {
+      source.publish("wide", partition, Event.newBuilder().setValue(ByteString.copyFromUtf8("a")));
+    }
+    source.now();
+    source.stop();
+    Set<String> read = ConcurrentHashMap.newKeySet();
+    bucket.hang(
+        (kind, name) -> kind == FaultyBucket.Kind.GET && name.contains("/m-") && !read.add(name));
+
+    String id =
+        target.backup().restoreCluster(BackedCluster.clusterAt(url).build()).getRestore().getId();
+
+    eventually(bucket::waiting, secondReads -> secondReads == 3);
+    bucket.heal();
+    assertThat(target.until(id).getState()).isEqualTo(RESTORE_STATE_DONE);
   }
 
   @Test

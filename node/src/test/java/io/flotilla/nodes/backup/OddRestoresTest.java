@@ -355,6 +355,7 @@ class OddRestoresTest {
       topics = ByteString.copyFrom(topics.concat(topics).toByteArray());
     }
     folder.put(ObjectNames.catalog(folder.point(name).getCatalog()), topics);
+    folder.put(ObjectNames.catalogCopy(folder.point(name).getCatalog()), topics);
 
     assertThat(
             rejected(

@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cli.Main;
 import io.flotilla.cli.output.Terminal;
-import io.flotilla.node.bucket.Minio;
+import io.flotilla.node.bucket.S3Server;
 import io.flotilla.nodes.fixture.StubProducer;
 import io.flotilla.proto.v1.AcceptBackupRequest;
 import io.flotilla.proto.v1.AcceptBackupResponse;
@@ -253,8 +253,8 @@ class SuccessorsTest {
   @Test
   @Tag("long")
   void aClusterIsRestoredFromS3WithKeysThatOnlyRead() throws Exception {
-    String url = Minio.URL + "/prod";
-    try (Minio minio = Minio.start(dir.resolve("minio"));
+    String url = S3Server.URL + "/prod";
+    try (S3Server minio = S3Server.minio(dir.resolve("minio"));
         BackedCluster source = new BackedCluster(dir.resolve("source"), minio.environment());
         BackedCluster target = new BackedCluster(dir.resolve("target"), minio.environment())) {
       source.start(url, WEEK);

@@ -149,10 +149,12 @@ class TieredStorageTest {
     assertThat(rejected(ERROR_REASON_BACKUP_DAMAGED, () -> cluster.values("orders")))
         .contains("offsets 0 to 1 of partition orders-0")
         .doesNotContain(url.toString());
-    eventually(cluster::status, now -> now.toString().contains("offsets 0 to 1"));
+    eventually(
+        cluster::status, now -> now.getLostObjectsList().toString().contains("offsets 0 to 1"));
+    assertThat(rejected(ERROR_REASON_BACKUP_DAMAGED, cluster::now)).contains("lost evicted events");
 
     Files.move(aside, segment);
-    eventually(cluster::status, now -> !now.toString().contains("offsets 0 to 1"));
+    eventually(cluster::status, now -> now.getLostObjectsCount() == 0);
     eventually(() -> cluster.values("orders"), List.of("0=a", "1=b")::equals);
   }
 

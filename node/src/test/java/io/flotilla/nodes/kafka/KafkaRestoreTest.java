@@ -202,6 +202,18 @@ class KafkaRestoreTest {
   }
 
   @Test
+  void aStandbyTellsAProducerWhyItTakesNoEvents() throws Exception {
+    restore(at(null).withFollow(true), Restore.State.FOLLOWING);
+
+    try (var producer = target.producer(billing)) {
+      assertThatThrownBy(() -> producer.send(new ProducerRecord<>("orders", "d")).get())
+          .hasMessageContaining("is on a standby");
+      atTarget.admin().backups().promote(false, SOON);
+      assertThat(producer.send(new ProducerRecord<>("orders", "e")).get().offset()).isEqualTo(3);
+    }
+  }
+
+  @Test
   void aStandbyFollowsARevocation() throws Exception {
     User guest = source.user("guest", "--subscribe", "orders");
     backUpNow();

@@ -64,6 +64,7 @@ public final class BackupChecks {
               + ", so its backup is stopped; to start its own: flotilla backup start URL");
       found.warn("evicted events are read from that cluster's folder, where it may delete them");
     }
+    shrinking(status, found);
     if (!status.running()) {
       return found.orOk("the backup is stopped; to continue: flotilla backup start");
     }
@@ -79,6 +80,24 @@ public final class BackupChecks {
     return found.orOk(status.missedEvents() > 0 ? reach + "; " + missed : reach);
   }
 
+  /** After a whole window, a stop counts as a choice. */
+  private static void shrinking(BackupStatus status, Finding.Collector found) {
+    Instant stopped = status.stopped();
+    if (stopped != null && stopped.plus(status.keep()).isAfter(status.clock())) {
+      found.warn(
+          "the backup is stopped, and lacks all since "
+              + ago(Duration.between(stopped, status.clock()))
+              + "; to continue: flotilla backup start");
+    }
+    BackupStatus.NextKeep next = status.nextKeep();
+    if (next != null) {
+      found.warn(
+          "the backup's window shrinks from %s to %s at %s; to cancel that, see flotilla backup status"
+              .formatted(
+                  DisplayFormat.span(status.keep()), DisplayFormat.span(next.keep()), next.from()));
+    }
+  }
+
   private static void late(BackupStatus status, Finding.Collector found) {
     Duration lag = status.lag();
     Instant started = Objects.requireNonNullElse(status.started(), status.clock());
@@ -87,7 +106,9 @@ public final class BackupChecks {
             .minus(status.interval().multipliedBy(2));
     boolean hindered = !status.problem().isEmpty() || !status.behind().isEmpty();
     // A new metadata leader knows no time until its first round has ended.
-    boolean late = over.compareTo(LAG_WARN) > 0 && (lag != null || hindered);
+    boolean late =
+        over.compareTo(LAG_WARN) > 0
+            && (lag != null || hindered || !status.lostObjects().isEmpty());
     String sentence =
         lag == null
             ? "the backup knows no whole point"
@@ -119,6 +140,10 @@ public final class BackupChecks {
       found.fail(
           "the backup has lost " + DisplayFormat.count(status.lostObjects().size(), "object"));
       status.lostObjects().forEach(found::fail);
+    }
+    BackupStatus.Loss loss = status.loss();
+    if (loss != null) {
+      found.warn("points that are older than " + loss.at() + " may be damaged: " + loss.what());
     }
     if (!status.collectorProblem().isEmpty()) {
       found.warn("old objects of the backup are not deleted: " + status.collectorProblem());

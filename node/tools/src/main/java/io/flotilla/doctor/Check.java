@@ -111,7 +111,8 @@ public enum Check {
   BACKUP_DAMAGED(
       "BackupDamaged",
       false,
-      "put lost objects back, and check with flotilla backup verify. If a copy of this cluster"
+      "find what deletes objects, put them back, and check with flotilla backup verify. If a"
+          + " copy of this cluster"
           + " has written: stop it, then flotilla backup accept"),
   RESTORES(
       "Restores",

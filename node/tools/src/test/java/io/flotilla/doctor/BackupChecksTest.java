@@ -50,7 +50,10 @@ class BackupChecksTest {
             foreignPoint,
             lost,
             missed,
-            0);
+            0,
+            null,
+            null,
+            null);
     assertThat(
             BackupChecks.all(
                 new BackupEvidence(status, restores, List.of(), tiered, null), CLUSTER))

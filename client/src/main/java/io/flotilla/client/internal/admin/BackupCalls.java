@@ -76,9 +76,7 @@ record BackupCalls(UnaryCalls unary, Duration timeout) implements Backups {
     Arguments.notNull("prefix", prefix);
     var request = ListBackupsRequest.newBuilder().setUrl(url).setPrefix(prefix).build();
     // One attempt may take the whole timeout, since a large bucket is slow on every node.
-    var found = idempotent(stub -> stub.listBackups(request), timeout);
-    return new BackupList(
-        found.getUrl(), found.getClustersList().stream().map(BackupWire::cluster).toList());
+    return BackupWire.list(idempotent(stub -> stub.listBackups(request), timeout));
   }
 
   @Override

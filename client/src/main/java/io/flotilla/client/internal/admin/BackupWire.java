@@ -9,6 +9,7 @@ import io.flotilla.client.Restore;
 import io.flotilla.proto.v1.Backup;
 import io.flotilla.proto.v1.BackupDelay;
 import io.flotilla.proto.v1.ClusterBackup;
+import io.flotilla.proto.v1.ListBackupsResponse;
 import io.flotilla.proto.v1.RestoreState;
 import io.flotilla.proto.v1.SavedTopic;
 import io.flotilla.proto.v1.VerifyBackupResponse;
@@ -18,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Converts backups and restores between the public records and the protocol. Stateless. */
-final class BackupWire {
+public final class BackupWire {
 
   private BackupWire() {}
 
@@ -37,7 +38,7 @@ final class BackupWire {
     return duration == null ? 0 : Math.max(1, TimeUnit.MILLISECONDS.convert(duration));
   }
 
-  static io.flotilla.proto.v1.BackupSource source(BackupSource source) {
+  public static io.flotilla.proto.v1.BackupSource source(BackupSource source) {
     return io.flotilla.proto.v1.BackupSource.newBuilder()
         .setUrl(source.url())
         .setClusterId(source.clusterId())
@@ -72,7 +73,17 @@ final class BackupWire {
         backup.getForeignPoint(),
         backup.getLostObjectsList(),
         backup.getMissedEvents(),
-        backup.getExcludedTopics());
+        backup.getExcludedTopics(),
+        time(backup.getStoppedUnixMs()),
+        backup.getNextKeepMs() == 0
+            ? null
+            : new BackupStatus.NextKeep(
+                Duration.ofMillis(backup.getNextKeepMs()),
+                Instant.ofEpochMilli(backup.getNextKeepUnixMs())),
+        backup.getLoss().isEmpty()
+            ? null
+            : new BackupStatus.Loss(
+                backup.getLoss(), Instant.ofEpochMilli(backup.getLossUnixMs())));
   }
 
   private static BackupStatus.Delay delay(BackupDelay delay) {
@@ -80,7 +91,12 @@ final class BackupWire {
         delay.getRaftGroup(), delay.getWhat(), delay.getWhy(), delay.getWaitingBytes());
   }
 
-  static BackupList.Cluster cluster(ClusterBackup backup) {
+  public static BackupList list(ListBackupsResponse found) {
+    return new BackupList(
+        found.getUrl(), found.getClustersList().stream().map(BackupWire::cluster).toList());
+  }
+
+  private static BackupList.Cluster cluster(ClusterBackup backup) {
     return new BackupList.Cluster(
         backup.getClusterId(),
         backup.getOwn(),
@@ -102,7 +118,7 @@ final class BackupWire {
         time(topic.getLastPointUnixMs()));
   }
 
-  static BackupVerification verification(VerifyBackupResponse found) {
+  public static BackupVerification verification(VerifyBackupResponse found) {
     return new BackupVerification(
         found.getUrl(),
         found.getClusterId(),

@@ -74,16 +74,14 @@ record BackupChanges(BackupNode node, BackupPeers peers) {
                 setting(
                     "keep_ms",
                     keepMs,
-                    before.getKeepMs(),
-                    KEEP_MS_DEFAULT,
+                    before.getKeepMs() == 0 ? KEEP_MS_DEFAULT : 0,
                     KEEP_MS_MIN,
                     SettingRules.RETENTION_MS_MAX))
             .setIntervalMs(
                 setting(
                     "interval_ms",
                     intervalMs,
-                    before.getIntervalMs(),
-                    INTERVAL_MS_DEFAULT,
+                    before.getIntervalMs() == 0 ? INTERVAL_MS_DEFAULT : before.getIntervalMs(),
                     INTERVAL_MS_MIN,
                     INTERVAL_MS_MAX))
             .build();
@@ -137,13 +135,12 @@ record BackupChanges(BackupNode node, BackupPeers peers) {
     }
   }
 
-  private static long setting(
-      String field, long given, long before, long usual, long min, long max) {
+  private static long setting(String field, long given, long usual, long min, long max) {
     if (given != 0 && (given < min || given > max)) {
       throw FlotillaException.invalid(
           field + " is " + given + "; allowed are " + min + " to " + max);
     }
-    return given != 0 ? given : before != 0 ? before : usual;
+    return given != 0 ? given : usual;
   }
 
   /** Every node reads what this one has written, and writes, too. */

@@ -104,6 +104,21 @@ public record BackupNode(
     }
   }
 
+  /** A fault of the bucket may be this node's alone, such as a lost mount. So it names the node. */
+  String located(ErrorReason reason, @Nullable String message) {
+    return (reason == ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE
+            ? "node " + config.id() + ": "
+            : "")
+        + message;
+  }
+
+  /** When a shorter window takes effect; 0 if none waits. */
+  long nextKeepUnixMs(BackupState backup) {
+    return backup.getNextKeepMs() == 0
+        ? 0
+        : backup.getNextKeepAskedUnixMs() + config.backup().keepDelay().toMillis();
+  }
+
   /** The last free space of a disk is for the Raft logs and the store. */
   void requireRoom(BackupFolder folder) {
     if (disks.isFull(config.id()) && isOnDataDisk(folder)) {

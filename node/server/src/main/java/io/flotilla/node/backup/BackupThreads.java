@@ -39,6 +39,9 @@ final class BackupThreads implements AutoCloseable {
   /** Evictions. They wait for the bucket. */
   final Executor evictions = pool("flotilla-backup-evict", 1, 1);
 
+  /** Searches for lost objects. They wait for the bucket. */
+  final Executor checks = pool("flotilla-backup-check", 1, 1);
+
   /** Evictions that an operator forces, because the bucket hangs. */
   final Executor forcedEvictions = pool("flotilla-backup-force", 1, REQUESTS_WAITING_MAX);
 
@@ -83,7 +86,7 @@ final class BackupThreads implements AutoCloseable {
   @Override
   public void close() {
     all.forEach(ExecutorService::shutdownNow);
-    for (Executor pool : List.of(groups, rewrites, evictions, forcedEvictions)) {
+    for (Executor pool : List.of(groups, rewrites, evictions, checks, forcedEvictions)) {
       TaskThread.end((ExecutorService) pool, "flotilla-backup");
     }
   }

@@ -1,6 +1,5 @@
 package io.flotilla.node.backup;
 
-import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.restore.RestoreContext;
 import io.flotilla.node.backup.save.Rounds;
 import io.flotilla.node.backup.save.SaveLimits;
@@ -17,7 +16,9 @@ import io.flotilla.proto.internal.v1.DamagedObject;
 import io.flotilla.proto.internal.v1.RunBackupTaskRequest;
 import io.flotilla.proto.internal.v1.RunBackupTaskResponse;
 import io.flotilla.proto.internal.v1.SaveTopics;
+import io.flotilla.proto.state.v1.AlterBackup;
 import io.flotilla.proto.state.v1.BackupState;
+import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.task.CommonPool;
 import io.flotilla.task.TaskThread;
@@ -42,7 +43,6 @@ public final class Backups implements AutoCloseable {
   private static final Duration RECONCILE_EVERY = Duration.ofMillis(500);
   private static final Duration START_RETRY = Duration.ofSeconds(10);
   private static final Duration REPORT_MAX = Duration.ofSeconds(5);
-  private static final int CLUSTERS_MAX = 100;
 
   private final BackupNode node;
   private final BackupThreads threads = new BackupThreads();
@@ -69,7 +69,8 @@ public final class Backups implements AutoCloseable {
 
   public Backups(BackupNode node) {
     this.node = node;
-    SaveLimits limits = SaveLimits.forHeap(Runtime.getRuntime().maxMemory());
+    SaveLimits limits =
+        SaveLimits.forHeap(Runtime.getRuntime().maxMemory(), node.config().backup().verifyEvery());
     this.uploads = new Uploads(threads.uploads, limits, node::requireRoom);
     this.closings = new TopicClosings(node);
     this.peers = new BackupPeers(node, this::run);
@@ -131,6 +132,9 @@ public final class Backups implements AutoCloseable {
     if (leadership != null) { // Also in a copy with a new id, whose backup does not run.
       closings.reopenExpired();
     }
+    if (leadership != null && backup.getLossUnixMs() > seen.getLossUnixMs() && seen.getRun() != 0) {
+      LOG.warn("the backup has lost an object: {}", backup.getLoss());
+    }
     seen = backup;
     groups.forgetEnded();
     restores.reconcile(leadership);
@@ -142,7 +146,12 @@ public final class Backups implements AutoCloseable {
   private static List<Object> settings(BackupState backup) {
     long restores = backup.getRestoresList().stream().filter(job -> !job.getEnded()).count();
     return List.of(
-        backup.getKeepMs(), backup.getIntervalMs(), backup.getAcceptedUnixMs(), restores);
+        backup.getKeepMs(),
+        backup.getNextKeepMs(),
+        backup.getLossUnixMs(),
+        backup.getIntervalMs(),
+        backup.getAcceptedUnixMs(),
+        restores);
   }
 
   private void startByItself(MetadataImage image) {
@@ -218,6 +227,16 @@ public final class Backups implements AutoCloseable {
         : BackupStatus.stopped(node.image().backup().getRun() == 0 ? startProblem : "");
   }
 
+  /** When a shorter window takes effect; 0 if none waits. */
+  public long nextKeepUnixMs() {
+    return node.nextKeepUnixMs(node.image().backup());
+  }
+
+  /** For how long this node's rewrites, evictions or checks have had work left. */
+  public Duration maintenanceLag() {
+    return groups.maintenanceLag();
+  }
+
   /** This node's uploads. */
   public Uploads uploads() {
     return uploads;
@@ -274,11 +293,6 @@ public final class Backups implements AutoCloseable {
     return restoring;
   }
 
-  /** The backups at a URL, or at that of this cluster's backup. Blocks. */
-  public List<BackupFolder> folders(String url) {
-    return BackupFolder.all(bucket(url), CLUSTERS_MAX);
-  }
-
   /** The bucket at a URL; without one, that of this cluster's backup. */
   public Bucket bucket(String url) {
     return node.buckets().open(BackupChanges.url(url, node));
@@ -288,12 +302,14 @@ public final class Backups implements AutoCloseable {
     return node.clusterId();
   }
 
-  /** Tells a Raft group's leader that an object of this cluster's backup is damaged. */
+  /** Reports a damaged object of this cluster's backup to the leader that has written it. */
   public void reportDamage(DamagedObject object) {
     RaftGroupInfo group = node.image().group(object.getRaftGroup());
     try {
       peers.call(
-          group == null ? 0 : node.leaderOf(group),
+          group == null
+              ? node.router().metadataLeader().nodeId(node.router().nodeId())
+              : node.leaderOf(group),
           RunBackupTaskRequest.newBuilder().setDamaged(object),
           REPORT_MAX);
     } catch (FlotillaException why) {
@@ -331,8 +347,7 @@ public final class Backups implements AutoCloseable {
           case PROBE ->
               CompletableFuture.runAsync(() -> changes.answer(task.getProbe()), threads.readers);
           case COLLECT -> groups.collect(task.getCollect());
-          case DAMAGED ->
-              CompletableFuture.runAsync(() -> groups.damaged(task.getDamaged()), Runnable::run);
+          case DAMAGED -> damaged(task.getDamaged());
           case FIND_EVICTED ->
               CompletableFuture.runAsync(
                   () -> evicted.find(task.getFindEvicted()), threads.collections);
@@ -347,6 +362,15 @@ public final class Backups implements AutoCloseable {
               throw FlotillaException.invalid("the task is of a kind this node does not know");
         };
     return done.thenApply(any -> response.build());
+  }
+
+  private CompletableFuture<?> damaged(DamagedObject object) {
+    if (object.getRaftGroup() != 0) {
+      return CompletableFuture.runAsync(() -> groups.damaged(object), Runnable::run);
+    }
+    var loss =
+        AlterBackup.newBuilder().setRun(node.image().backup().getRun()).setLoss(object.getWhat());
+    return node.router().proposeHere(MetadataCommand.newBuilder().setAlterBackup(loss).build());
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.flotilla.node.backup;
 
+import com.google.common.collect.Lists;
 import io.flotilla.node.backup.format.Waiting;
 import io.flotilla.node.backup.save.GroupBackup;
 import io.flotilla.node.backup.save.GroupCollector;
@@ -20,6 +21,9 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -27,8 +31,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -45,21 +51,35 @@ final class LedGroups {
   /** A step answers after this time at the latest. Groups that have not finished are behind. */
   static final Duration SAVING_MAX = Duration.ofSeconds(60);
 
+  /**
+   * @param turn when it last had time for its uploads
+   */
   private record Led(
-      SaveContext context, LocalLeaderLog log, GroupBackup backup, ReentrantLock lock) {}
+      SaveContext context,
+      LocalLeaderLog log,
+      GroupBackup backup,
+      ReentrantLock lock,
+      AtomicLong turn) {}
 
   private final BackupNode node;
   private final BackupThreads threads;
   private final Uploads uploads;
   private final SecureRandom random = new SecureRandom();
   private final Map<Long, Led> led = new ConcurrentHashMap<>();
-  private final AtomicBoolean maintaining = new AtomicBoolean();
-  private final AtomicBoolean evicting = new AtomicBoolean();
+  private final AtomicLong turns = new AtomicLong();
+  private final List<Maintenance> maintenance;
 
   LedGroups(BackupNode node, BackupThreads threads, Uploads uploads) {
     this.node = node;
     this.threads = threads;
     this.uploads = uploads;
+    this.maintenance =
+        List.of(
+            new Maintenance(
+                threads.rewrites,
+                one -> locked(one, Duration.ZERO, own -> own.backup.maintain(), false)),
+            new Maintenance(threads.evictions, one -> one.backup.evictions().step()),
+            new Maintenance(threads.checks, one -> one.backup.checks().step()));
   }
 
   /** What the writers of the present run share. Throws if it is another one. */
@@ -95,14 +115,18 @@ final class LedGroups {
             known != null && known.log.leadership().equals(leadership) && known.context.run() == run
                 ? known
                 : new Led(
-                    context, log, new GroupBackup(context, number, log), new ReentrantLock(true)));
+                    context,
+                    log,
+                    new GroupBackup(context, number, log),
+                    new ReentrantLock(true),
+                    new AtomicLong()));
   }
 
   CompletableFuture<List<GroupSaved>> noteOffsets(RoundStep step) {
     return each(
         step,
         Duration.ofMillis(step.getNotingMs()),
-        (backup, published) -> backup.noteOffsets(step, published));
+        (one, published) -> one.backup.noteOffsets(step, published));
   }
 
   CompletableFuture<List<GroupSaved>> saveEvents(RoundStep step) {
@@ -110,25 +134,46 @@ final class LedGroups {
     return each(
             step,
             SAVING_MAX,
-            (backup, published) -> {
-              AtomicBoolean first = new AtomicBoolean(true); // Each group advances in each round.
-              return backup.saveEvents(
-                  step, () -> first.getAndSet(false) || node.time().nanos() - end < 0);
+            (one, published) -> {
+              BooleanSupplier inTime = () -> node.time().nanos() - end < 0;
+              if (inTime.getAsBoolean()) {
+                one.turn.set(turns.incrementAndGet());
+              }
+              return one.backup.saveEvents(step, inTime);
             })
-        .whenComplete(
-            (results, fault) -> {
-              startSteps(
-                  threads.rewrites,
-                  maintaining,
-                  one -> locked(one, Duration.ZERO, GroupBackup::maintain, false));
-              startSteps(threads.evictions, evicting, one -> one.backup.evictions().step());
-            });
+        .whenComplete((results, fault) -> maintenance.forEach(Maintenance::start));
+  }
+
+  /** For how long rewrites, evictions or checks have had work left. */
+  Duration maintenanceLag() {
+    return led.isEmpty()
+        ? Duration.ZERO
+        : Collections.max(Lists.transform(maintenance, Maintenance::lag));
+  }
+
+  /** The groups that have waited longest go first, so that all advance on a slow line. */
+  private List<PointGroup> inTurn(List<PointGroup> groups) {
+    Map<Long, Long> last = new HashMap<>();
+    led.forEach((number, one) -> last.put(number, one.turn.get()));
+    return groups.stream()
+        .sorted(Comparator.comparingLong(one -> last.getOrDefault(one.getRaftGroup(), 0L)))
+        .toList();
+  }
+
+  private GroupSaved located(GroupSaved saved) {
+    GroupSaved.Builder named =
+        saved.toBuilder().setMessage(node.located(saved.getError(), saved.getMessage()));
+    if (!saved.getEvictionProblem().isEmpty()) {
+      named.setEvictionProblem(
+          node.located(ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE, saved.getEvictionProblem()));
+    }
+    return named.build();
   }
 
   private CompletableFuture<List<GroupSaved>> each(
-      RoundStep step, Duration max, BiFunction<GroupBackup, PointGroup, GroupSaved> work) {
+      RoundStep step, Duration max, BiFunction<Led, PointGroup, GroupSaved> work) {
     List<CompletableFuture<GroupSaved>> results = new ArrayList<>();
-    for (PointGroup group : step.getGroupsList()) {
+    for (PointGroup group : inTurn(step.getGroupsList())) {
       String late =
           "it still waits for the bucket or for a majority, after " + max.toSeconds() + " s";
       GroupSaved behind =
@@ -140,7 +185,7 @@ final class LedGroups {
                       locked(
                           of(step.getRun(), group.getRaftGroup()),
                           max,
-                          one -> work.apply(one, group),
+                          one -> located(work.apply(one, group)),
                           behind),
                   threads.groups)
               .completeOnTimeout(behind, max.toMillis(), TimeUnit.MILLISECONDS)
@@ -150,7 +195,7 @@ final class LedGroups {
         .thenApply(done -> results.stream().map(CompletableFuture::join).toList());
   }
 
-  private static <T> T locked(Led one, Duration max, Function<GroupBackup, T> work, T busy) {
+  private static <T> T locked(Led one, Duration max, Function<Led, T> work, T busy) {
     try {
       if (!one.lock.tryLock(max.toMillis(), TimeUnit.MILLISECONDS)) {
         return busy;
@@ -159,7 +204,7 @@ final class LedGroups {
       throw Waiting.interrupted();
     }
     try {
-      return work.apply(one.backup);
+      return work.apply(one);
     } finally {
       one.lock.unlock();
     }
@@ -173,38 +218,62 @@ final class LedGroups {
         .build();
   }
 
-  /** Runs steps of all groups in turn, while any has more to do. */
-  private void startSteps(Executor thread, AtomicBoolean running, Predicate<Led> step) {
-    if (running.compareAndSet(false, true)) {
-      thread.execute(
-          () -> {
-            try {
-              List<Led> busy = new ArrayList<>();
-              long allNanos = node.time().nanos();
-              do { // A group that is always busy must not keep the others out.
-                if (node.time().nanos() - allNanos >= 0) {
-                  busy = new ArrayList<>(led.values());
-                  allNanos = node.time().nanos() + SEGMENTS_MAX.toNanos();
-                }
-                busy.removeIf(one -> !attempt(one, step));
-              } while (!busy.isEmpty());
-            } finally {
-              running.set(false);
-            }
-          });
-    }
-  }
+  /** Runs steps of all groups in turn, on one thread, while any has more to do. */
+  private final class Maintenance {
+    private final Executor thread;
+    private final Predicate<Led> step;
+    private final AtomicBoolean running = new AtomicBoolean();
+    private volatile boolean failed;
+    private volatile long beganNanos;
 
-  private boolean attempt(Led one, Predicate<Led> step) {
-    try {
-      return one.equals(led.get(one.log.raftGroup())) && step.test(one);
-    } catch (RuntimeException e) {
-      // The rounds report faults of the bucket and of the Raft group.
-      LOG.debug(
-          "rewrite or eviction failed; retrying raftGroup={}",
-          one.log.raftGroup(),
-          BackupPeers.rejection(e));
-      return false;
+    Maintenance(Executor thread, Predicate<Led> step) {
+      this.thread = thread;
+      this.step = step;
+    }
+
+    Duration lag() {
+      return Duration.ofNanos(running.get() || failed ? node.time().nanos() - beganNanos : 0);
+    }
+
+    void start() {
+      if (!running.get() && !failed) {
+        beganNanos = node.time().nanos();
+      }
+      if (running.compareAndSet(false, true)) {
+        thread.execute(this::run);
+      }
+    }
+
+    private void run() {
+      try {
+        failed = false;
+        List<Led> busy = new ArrayList<>();
+        long allNanos = node.time().nanos();
+        do {
+          // A group that is always busy must not keep the others out.
+          if (node.time().nanos() - allNanos >= 0) {
+            busy = new ArrayList<>(led.values());
+            allNanos = node.time().nanos() + SEGMENTS_MAX.toNanos();
+          }
+          busy.removeIf(one -> !attempt(one));
+        } while (!busy.isEmpty());
+      } finally {
+        running.set(false);
+      }
+    }
+
+    private boolean attempt(Led one) {
+      try {
+        return one.equals(led.get(one.log.raftGroup())) && step.test(one);
+      } catch (
+          RuntimeException e) { // The rounds report faults of the bucket and of the Raft group.
+        LOG.debug(
+            "rewrite, eviction or check failed; retrying raftGroup={}",
+            one.log.raftGroup(),
+            BackupPeers.rejection(e));
+        failed = true;
+        return false;
+      }
     }
   }
 
@@ -213,7 +282,7 @@ final class LedGroups {
         () -> {
           Led one = of(task.getRun(), task.getOldest().getRaftGroup());
           new GroupCollector(one.context.folder(), threads.readers)
-              .run(task.getOldest(), one.log, one.backup.lost());
+              .run(task.getOldest(), one.log, one.backup.checks());
         },
         threads.collections);
   }
@@ -233,7 +302,7 @@ final class LedGroups {
     if (object.hasSegment()) {
       lost.add(PartitionId.of(object.getPartitionId()), object.getSegment());
     } else {
-      lost.addManifest();
+      lost.addManifest(object.getWhat());
     }
   }
 }

@@ -127,7 +127,7 @@ public final class Restores {
         job.getCreated() ? lacks.size() : job.getTopicCount(),
         job.getCreated() && job.getFollow() ? topics.size() : job.getTopicCount(),
         bytesLeft < 0 ? 0 : Math.max(0, job.getBytes() - bytesLeft),
-        why == null ? stopped : String.valueOf(why.getMessage()),
+        why == null ? stopped : node.located(why.reason(), why.getMessage()),
         why == null ? !stopped.isEmpty() : RunningRestore.needsOperator(why),
         one == null ? 0 : one.restorer.checkedUnixMs());
   }
@@ -185,6 +185,7 @@ public final class Restores {
           .validate(
               CreateTopic.newBuilder()
                   .setName(job.getTopic())
+                  .setReplicationFactor(1) // If nodes are down, the restore says so, and waits.
                   .setPartitions(plan.topics().get(0).getPartitions())
                   .build());
     }

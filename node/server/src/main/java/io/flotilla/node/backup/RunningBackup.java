@@ -10,11 +10,16 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.GroupSaved;
+import io.flotilla.proto.state.v1.AlterBackup;
+import io.flotilla.proto.state.v1.BackupState;
+import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.task.TaskThread;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -103,9 +108,10 @@ final class RunningBackup implements AutoCloseable {
   BackupStatus status() {
     BackupStatus now = status;
     PointName oldest = rounds.oldest();
+    long lossMs = node.image().backup().getLossUnixMs();
     return new BackupStatus(
-        oldest == null ? 0 : oldest.endedUnixMs(),
-        now.toUnixMs(),
+        oldest == null ? 0 : Math.max(oldest.endedUnixMs(), lossMs),
+        now.toUnixMs() < lossMs ? 0 : now.toUnixMs(),
         now.problem(),
         now.behind(),
         collectorProblem,
@@ -173,8 +179,11 @@ final class RunningBackup implements AutoCloseable {
             one ->
                 "Raft group " + one.getGroup().getRaftGroup() + " is behind: " + one.getMessage())
         .findFirst()
+        .or(() -> now.lostObjects().stream().findFirst().map(one -> "the bucket has lost " + one))
         .orElse(
-            now.problem().isEmpty() ? "a round of the backup is still in progress" : now.problem());
+            now.problem().isEmpty()
+                ? "a round of the backup is still in progress, or a check of the bucket: try again"
+                : now.problem());
   }
 
   private static Set<Long> groups(Set<Integer> topicIds, MetadataImage image) {
@@ -191,8 +200,11 @@ final class RunningBackup implements AutoCloseable {
     boolean uploading = false;
     failures++;
     try {
-      Rounds.Result result = rounds.run(served.stream().anyMatch(one -> one.topicIds.isEmpty()));
-      failures = result.whole() ? 0 : failures;
+      boolean all = served.stream().anyMatch(one -> one.topicIds.isEmpty());
+      Set<Integer> checked = new HashSet<>(all ? node.image().topicsById().keySet() : Set.of());
+      served.forEach(one -> checked.addAll(one.topicIds));
+      Rounds.Result result = rounds.run(all, checked);
+      failures = result.restorable() ? 0 : failures;
       boolean wrote = !Objects.equals(result.point(), point);
       point = result.point();
       gapMs =
@@ -242,7 +254,7 @@ final class RunningBackup implements AutoCloseable {
     status =
         new BackupStatus(
             0,
-            result.whole() ? result.beganUnixMs() : before.toUnixMs(),
+            result.restorable() ? result.beganUnixMs() : before.toUnixMs(),
             problem,
             behind,
             "",
@@ -251,9 +263,10 @@ final class RunningBackup implements AutoCloseable {
   }
 
   /** The round's own fault, or else a Raft group's fault of the bucket. */
-  private static @Nullable FlotillaException fault(Rounds.Result result) {
-    return result.problem() != null
-        ? result.problem()
+  private @Nullable FlotillaException fault(Rounds.Result result) {
+    FlotillaException own = result.problem();
+    return own != null
+        ? new FlotillaException(own.reason(), node.located(own.reason(), own.getMessage()))
         : result.results().stream()
             .filter(one -> one.getError() == ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE)
             .map(one -> new FlotillaException(one.getError(), one.getMessage()))
@@ -265,14 +278,26 @@ final class RunningBackup implements AutoCloseable {
     MetadataImage image = node.image();
     boolean saved =
         waiter.topicIds.isEmpty()
-            ? result.whole()
+            ? result.restorable()
             : result.current().containsAll(groups(waiter.topicIds, image))
                 && waiter.topicIds.stream()
                     .allMatch(
                         id -> image.topic(id) == null || result.topicIds().contains((long) id));
     FlotillaException fault = fault(result);
+    Optional<GroupSaved> unrepairable =
+        result.results().stream()
+            .filter(
+                one ->
+                    one.getUnrepairableTopicIdsList().stream()
+                        .anyMatch(id -> waiter.topicIds.isEmpty() || waiter.topicIds.contains(id)))
+            .findFirst();
     if (saved) {
       waiter.done.complete(result);
+    } else if (unrepairable.isPresent() && waiter.faults.incrementAndGet() > FAULTS_MAX) {
+      waiter.done.completeExceptionally(
+          new FlotillaException(
+              ErrorReason.ERROR_REASON_BACKUP_DAMAGED,
+              "the bucket has lost evicted events: " + unrepairable.get().getLostSegments(0)));
     } else if (fault != null
         && fault.reason() == ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE
         && waiter.faults.incrementAndGet() >= FAULTS_MAX) {
@@ -280,10 +305,23 @@ final class RunningBackup implements AutoCloseable {
     }
   }
 
+  /** The next round repeats a change that fails. */
+  private void alter(AlterBackup.Builder change) {
+    var unused =
+        node.router()
+            .proposeHere(MetadataCommand.newBuilder().setAlterBackup(change.setRun(run)).build());
+  }
+
   private void collectIfDue() {
     MetadataImage image = node.image();
     long periodMs = SaveLimits.periodMs(image.backup().getKeepMs());
     OptionalLong now = node.trusted().now(image.voters().stream().map(NodeInfo::nodeId).toList());
+    BackupState backup = image.backup();
+    if (now.isPresent()
+        && backup.getNextKeepMs() != 0
+        && now.getAsLong() >= node.nextKeepUnixMs(backup)) {
+      alter(AlterBackup.newBuilder().setShortenKeepAskedUnixMs(backup.getNextKeepAskedUnixMs()));
+    }
     if (now.isEmpty()
         || Math.abs(now.getAsLong() - image.backup().getCollectedUnixMs()) < periodMs
         || node.time().nanos() - collectAfterNanos < 0

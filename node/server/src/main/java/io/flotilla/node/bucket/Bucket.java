@@ -42,7 +42,8 @@ public interface Bucket {
   @Nullable ByteString get(String name, long from, int length);
 
   /**
-   * Visits the objects in a folder and its subfolders, in the order of their names.
+   * Visits the objects in a folder and its subfolders, in the order of their names. If a
+   * subfolder's name is the start of a name beside it, their order depends on the service.
    *
    * @param folder ends with "/"
    * @param after only names that sort after this one; empty = all
@@ -51,7 +52,8 @@ public interface Bucket {
   void list(String folder, String after, Predicate<Listed> visitor);
 
   /**
-   * The names of a folder's subfolders, without their path or "/", in order.
+   * The names of a folder's subfolders, without their path or "/", in order. Some services keep
+   * emptied ones.
    *
    * @param folder ends with "/"; empty = the URL itself
    */

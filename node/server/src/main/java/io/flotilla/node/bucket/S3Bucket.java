@@ -1,5 +1,8 @@
 package io.flotilla.node.bucket;
 
+import com.google.common.base.Strings;
+import com.google.common.base.Throwables;
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.node.config.BackupConfig;
@@ -11,6 +14,8 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Future;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.exception.RetryableException;
@@ -36,7 +41,14 @@ final class S3Bucket implements Bucket {
   /** S3's limit for one request. */
   private static final int DELETES_MAX = 1000;
 
+  private static final int FORBIDDEN = 403;
   private static final int RANGE_NOT_SATISFIABLE = 416;
+
+  /** The answers of services that cannot delete several objects in one request. */
+  private static final Set<Integer> NO_BATCH_DELETES = Set.of(400, 405, 501);
+
+  /** There, this many objects are deleted side by side. */
+  private static final int SINGLE_DELETES_MAX = 16;
 
   private final S3Connection connection;
   private final String url;
@@ -71,12 +83,24 @@ final class S3Bucket implements Bucket {
     try {
       int size = BucketRules.checkedSize(content.size());
       PutObjectRequest request =
-          PutObjectRequest.builder().bucket(bucket).key(key(name)).contentMD5(md5(content)).build();
+          PutObjectRequest.builder()
+              .bucket(bucket)
+              .key(key(name))
+              .contentMD5(md5(content))
+              .serverSideEncryption(Strings.emptyToNull(connection.config.encryption()))
+              .ssekmsKeyId(Strings.emptyToNull(connection.config.kmsKey()))
+              .build();
       RequestBody body =
           RequestBody.fromContentProvider(content::newInput, size, "application/octet-stream");
       connection.call(s3 -> s3.putObject(request, body));
     } catch (IOException e) {
-      throw fault("write", name, e);
+      boolean plain = status(e) == FORBIDDEN && connection.config.encryption().isEmpty();
+      throw BucketRules.unavailable(
+          "write",
+          url,
+          name,
+          e.getMessage()
+              + (plain ? ". If the bucket requires encryption, set backup.s3.encryption" : ""));
     }
   }
 
@@ -255,8 +279,38 @@ final class S3Bucket implements Bucket {
         }
       }
     } catch (IOException e) {
+      if (!NO_BATCH_DELETES.contains(status(e))) {
+        throw fault("delete", names.get(0), e);
+      }
+      Lists.partition(names, SINGLE_DELETES_MAX).forEach(this::deleteEach);
+    }
+  }
+
+  private void deleteEach(List<String> names) {
+    try {
+      List<Future<?>> answers = new ArrayList<>();
+      for (String name : names) {
+        String key = key(name);
+        answers.add(
+            connection.start(s3 -> s3.deleteObject(request -> request.bucket(bucket).key(key))));
+      }
+      for (Future<?> answer : answers) {
+        try {
+          connection.await(answer);
+        } catch (IOException e) {
+          if (!(Throwables.getRootCause(e) instanceof NoSuchKeyException)) {
+            throw e;
+          }
+        }
+      }
+    } catch (IOException e) {
       throw fault("delete", names.get(0), e);
     }
+  }
+
+  /** The HTTP status of a refusal; 0 for another fault. */
+  private static int status(IOException fault) {
+    return Throwables.getRootCause(fault) instanceof S3Exception refusal ? refusal.statusCode() : 0;
   }
 
   private String key(String name) throws IOException {

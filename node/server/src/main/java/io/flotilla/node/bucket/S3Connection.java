@@ -38,7 +38,7 @@ final class S3Connection implements AutoCloseable {
   private static final int REQUESTS_MAX = 256;
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
-  private final BackupConfig config;
+  final BackupConfig config;
   private final ExecutorService threads =
       new ThreadPoolExecutor(
           0, REQUESTS_MAX, 1, TimeUnit.MINUTES, new SynchronousQueue<>(), S3Connection::thread);
@@ -56,15 +56,21 @@ final class S3Connection implements AutoCloseable {
 
   /** Sends a request. The message of a failure is for an operator. */
   <T> T call(Function<S3Client, T> request) throws IOException {
+    return await(start(request));
+  }
+
+  <T> Future<T> start(Function<S3Client, T> request) throws IOException {
     BucketRules.checkInterrupt();
-    Future<T> answer;
     try {
-      answer = threads.submit(() -> request.apply(client()));
+      return threads.submit(() -> request.apply(client()));
     } catch (RejectedExecutionException e) {
       throw new IOException(
           threads.isShutdown() ? "the node is stopping" : REQUESTS_MAX + " requests wait for S3",
           e);
     }
+  }
+
+  <T> T await(Future<T> answer) throws IOException {
     try {
       return answer.get(config.timeout().toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {

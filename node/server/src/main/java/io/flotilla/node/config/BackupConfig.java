@@ -26,9 +26,27 @@ import java.util.regex.Pattern;
  *     Set it if the bucket is in another region.
  * @param timeout The longest time for one request to S3, including its retries. Key {@code
  *     backup.s3.timeout}. Default 1 min. Raise it if an upload of 20 MiB takes longer.
+ * @param encryption The header {@code x-amz-server-side-encryption} of uploads: {@code AES256},
+ *     {@code aws:kms} or {@code aws:kms:dsse}. Key {@code backup.s3.encryption}. Default: empty,
+ *     which means the bucket's default. Set it if the bucket's policy requires the header.
+ * @param kmsKey The id or ARN of the KMS key for that encryption. Key {@code backup.s3.kms-key}.
+ *     Default: empty, which means the key that AWS manages. Set it if the bucket's policy requires
+ *     a key.
+ * @param keepDelay How long a shorter window waits before it deletes points, so that a mistake or a
+ *     stolen token can be noticed. Default 1d. Lower it on all nodes if a full bucket cannot wait.
+ * @param verifyEvery Each object of the newest point is downloaded and checked once in this time; 0
+ *     = never. Default 30d. Lower it to find damage sooner, or raise it to pay for fewer downloads.
  */
 public record BackupConfig(
-    String url, boolean autoStart, String endpoint, String region, Duration timeout) {
+    String url,
+    boolean autoStart,
+    String endpoint,
+    String region,
+    Duration timeout,
+    String encryption,
+    String kmsKey,
+    Duration keepDelay,
+    Duration verifyEvery) {
 
   public static final String S3 = "s3://";
 
@@ -104,6 +122,20 @@ public record BackupConfig(
     }
     if (timeout.toSeconds() < 1 || timeout.compareTo(Duration.ofHours(1)) > 0) {
       faults.add("backup.s3.timeout must be 1s to 1h");
+    }
+    if (!encryption.matches("|AES256|aws:kms(:dsse)?")) {
+      faults.add("backup.s3.encryption must be AES256, aws:kms, aws:kms:dsse, or empty");
+    }
+    if (!kmsKey.isEmpty()
+        && !(encryption.startsWith("aws:kms") && kmsKey.matches("[!-~]{1,2048}"))) {
+      faults.add(
+          "backup.s3.kms-key must be a key's id or ARN, and needs backup.s3.encryption=aws:kms");
+    }
+    if (keepDelay.isNegative() || keepDelay.toDays() > 365) {
+      faults.add("backup.keep-delay must be 0s to 365d");
+    }
+    if (verifyEvery.isNegative() || verifyEvery.toDays() > 3650) {
+      faults.add("backup.verify-every must be 0s to 3650d");
     }
     return faults;
   }

@@ -1,5 +1,6 @@
 package io.flotilla.node.config;
 
+import com.google.common.collect.Maps;
 import io.flotilla.text.FileAccessAdvice;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -119,13 +120,31 @@ public final class ConfigLoader {
         backup(s));
   }
 
+  /** Only the backup's settings, for a process that is no node. */
+  public static BackupConfig readBackup(Map<String, String> environment) {
+    SettingsReader settings =
+        new SettingsReader(
+            ConfigFile.none(),
+            Maps.filterKeys(environment, name -> name.startsWith("FLOTILLA_BACKUP_")));
+    BackupConfig config = backup(settings);
+    List<String> faults = settings.faults().isEmpty() ? config.validate() : settings.faults();
+    if (!faults.isEmpty()) {
+      throw new ConfigException("the environment", faults);
+    }
+    return config;
+  }
+
   private static BackupConfig backup(SettingsReader s) {
     return new BackupConfig(
         s.text("backup.url", ""),
         s.flag("backup.auto-start", true),
         s.text("backup.s3.endpoint", ""),
         s.text("backup.s3.region", ""),
-        s.duration("backup.s3.timeout", Duration.ofSeconds(60)));
+        s.duration("backup.s3.timeout", Duration.ofSeconds(60)),
+        s.text("backup.s3.encryption", ""),
+        s.text("backup.s3.kms-key", ""),
+        s.duration("backup.keep-delay", Duration.ofDays(1)),
+        s.duration("backup.verify-every", Duration.ofDays(30)));
   }
 
   private static KafkaConfig kafka(SettingsReader s, @Nullable ClusterNode self) {

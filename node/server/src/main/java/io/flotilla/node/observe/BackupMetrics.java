@@ -8,6 +8,7 @@ import io.flotilla.node.metrics.NodeMeters;
 import io.flotilla.node.partition.PartitionSet;
 import io.flotilla.node.partition.ReplicaState;
 import io.flotilla.node.partition.ReplicaStatus;
+import io.flotilla.proto.internal.v1.GroupSaved;
 import io.flotilla.proto.state.v1.RestoreJob;
 import java.util.List;
 import java.util.function.Supplier;
@@ -48,6 +49,33 @@ record BackupMetrics(Backups backups, Supplier<MetadataImage> images, PartitionS
           "flotilla_backup_lost_objects",
           "Objects of the backup that were found missing or damaged, and are not replaced yet."
               + LEADER);
+  private static final Metric WAITING =
+      Metric.gauge(
+          "flotilla_backup_waiting_bytes",
+          "Bytes of events that waited for their upload, in the Raft groups that were behind in"
+              + " the last round."
+              + LEADER);
+  private static final Metric MAINTENANCE =
+      Metric.gauge(
+          "flotilla_backup_maintenance_lag_seconds",
+          "For how long this node has had segments left to evict, to replace or to check.");
+  private static final Metric UNCOLLECTED =
+      Metric.gauge(
+          "flotilla_backup_uncollected_seconds",
+          "The time since old objects were last deleted, which is due daily." + LEADER);
+  private static final Metric LOSS =
+      Metric.gauge(
+          "flotilla_backup_loss_age_seconds",
+          "The time since an object was last found missing or damaged; 0 if that was not within"
+              + " the window.");
+  private static final Metric STOPPED =
+      Metric.gauge(
+          "flotilla_backup_stopped_seconds",
+          "The time since the backup was stopped; 0 if that was not within the window.");
+  private static final Metric NEXT_KEEP =
+      Metric.gauge(
+          "flotilla_backup_next_keep_seconds",
+          "A shorter window that waits for backup.keep-delay; 0 if there is none.");
   private static final Metric FAILED =
       Metric.gauge(
           "flotilla_restores_failed",
@@ -79,6 +107,12 @@ record BackupMetrics(Backups backups, Supplier<MetadataImage> images, PartitionS
           BYTES,
           MISSED,
           LOST,
+          WAITING,
+          MAINTENANCE,
+          UNCOLLECTED,
+          LOSS,
+          STOPPED,
+          NEXT_KEEP,
           FAILED,
           STANDBY_LAG,
           EVICTED,
@@ -88,12 +122,20 @@ record BackupMetrics(Backups backups, Supplier<MetadataImage> images, PartitionS
   void register(NodeMeters meters) {
     meters.gauge(
         INTERVAL, () -> backups.runs() ? images.get().backup().getIntervalMs() / MS_A_SECOND : 0);
-    meters.gauge(LAG, this::lag);
+    meters.gauge(LAG, () -> sinceWhileRunning(backups.status().toUnixMs()));
     meters.counter(OBJECTS, () -> backups.uploads().objects());
     meters.counter(BYTES, () -> backups.uploads().bytes());
     meters.gauge(MISSED, () -> backups.status().missedEvents());
     meters.gauge(LOST, () -> backups.status().lostObjects().size());
     meters.gauge(FAILED, () -> restores().stream().filter(RestoreStatus::failed).count());
+    meters.gauge(
+        WAITING,
+        () -> backups.status().behind().stream().mapToLong(GroupSaved::getWaitingBytes).sum());
+    meters.gauge(MAINTENANCE, () -> backups.maintenanceLag().toSeconds());
+    meters.gauge(UNCOLLECTED, () -> sinceWhileRunning(images.get().backup().getCollectedUnixMs()));
+    meters.gauge(LOSS, () -> withinWindow(images.get().backup().getLossUnixMs()));
+    meters.gauge(STOPPED, () -> withinWindow(images.get().backup().getStoppedUnixMs()));
+    meters.gauge(NEXT_KEEP, () -> images.get().backup().getNextKeepMs() / MS_A_SECOND);
     meters.gauge(STANDBY_LAG, this::standbyLag);
     meters.gauge(
         EVICTED,
@@ -106,9 +148,15 @@ record BackupMetrics(Backups backups, Supplier<MetadataImage> images, PartitionS
     meters.counter(READ_FAULTS, () -> partitions.blocks().faults());
   }
 
-  private double lag() {
+  private double withinWindow(long unixMs) {
+    return unixMs != 0 && backups.unixMs() - unixMs < images.get().backup().getKeepMs()
+        ? since(unixMs)
+        : 0;
+  }
+
+  private double sinceWhileRunning(long unixMs) {
     return backups.runs() && backups.leads()
-        ? since(Math.max(backups.status().toUnixMs(), images.get().backup().getStartedUnixMs()))
+        ? since(Math.max(unixMs, images.get().backup().getStartedUnixMs()))
         : 0;
   }
 

@@ -116,7 +116,13 @@ abstract class BucketContract {
     bucket().delete(List.of());
 
     assertThat(names("f/", "")).isEmpty();
-    assertThat(bucket().folders("")).containsExactly("kept");
+    assertThat(bucket().folders(""))
+        .contains("kept")
+        .isSubsetOf("kept", keepsEmptyFolders() ? "f" : "kept");
+  }
+
+  boolean keepsEmptyFolders() {
+    return false;
   }
 
   @Test

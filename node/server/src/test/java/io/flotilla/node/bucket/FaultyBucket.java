@@ -1,5 +1,6 @@
 package io.flotilla.node.bucket;
 
+import com.google.common.util.concurrent.RateLimiter;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.model.FlotillaException;
 import java.nio.file.Path;
@@ -46,6 +47,8 @@ public final class FaultyBucket implements Bucket, AutoCloseable {
   private final Map<Kind, Long> counts = new ConcurrentHashMap<>();
   private final AtomicInteger waiting = new AtomicInteger();
 
+  private final RateLimiter line = RateLimiter.create(Double.POSITIVE_INFINITY);
+
   public FaultyBucket(Bucket real) {
     this.real = real;
   }
@@ -81,8 +84,14 @@ public final class FaultyBucket implements Bucket, AutoCloseable {
     delays.add(new Delay(requests, time, new CountDownLatch(1)));
   }
 
+  /** All uploads share a line of this speed. */
+  public void limit(long bytesASecond) {
+    line.setRate((double) bytesASecond);
+  }
+
   /** Ends all faults, and releases the requests that wait. */
   public void heal() {
+    line.setRate(Double.POSITIVE_INFINITY);
     failing.clear();
     unanswered.clear();
     for (Delay delay : List.copyOf(delays)) {
@@ -121,6 +130,9 @@ public final class FaultyBucket implements Bucket, AutoCloseable {
   @Override
   public void put(String name, ByteString content) {
     before(Kind.PUT, name);
+    for (int left = content.size(); left > 0; left -= 64 << 10) {
+      line.acquire(Math.min(left, 64 << 10));
+    }
     real.put(name, content);
     failIf(unanswered, Kind.PUT, name);
   }

@@ -18,6 +18,16 @@ public final class MemoryBucket implements Bucket {
   private final NavigableMap<String, Stored> objects = new ConcurrentSkipListMap<>();
   private volatile LongSupplier clock = System::currentTimeMillis;
 
+  private final String url;
+
+  public MemoryBucket() {
+    this("s3://memory");
+  }
+
+  public MemoryBucket(String url) {
+    this.url = url;
+  }
+
   /** Sets the clock for the times of objects that are written from now on. */
   public void clock(LongSupplier unixMs) {
     clock = unixMs;
@@ -30,7 +40,7 @@ public final class MemoryBucket implements Bucket {
 
   @Override
   public String url() {
-    return "s3://memory";
+    return url;
   }
 
   @Override

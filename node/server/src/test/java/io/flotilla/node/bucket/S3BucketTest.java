@@ -18,25 +18,25 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class S3BucketTest extends BucketContract {
 
-  @AutoClose private static Minio minio;
+  @AutoClose private static S3Server minio;
   @AutoClose private static Buckets buckets;
 
   private final String prefix = "acme/" + UUID.randomUUID();
 
   @BeforeAll
   static void start(@TempDir Path folder) throws IOException {
-    minio = Minio.start(folder);
+    minio = S3Server.minio(folder);
     buckets = new Buckets(minio.config());
   }
 
   @AfterEach
   void useTheOwnersKeys() {
-    Minio.OWNER.use();
+    S3Server.OWNER.use();
   }
 
   @Override
   Bucket bucket() {
-    return buckets.open(Minio.URL + "/" + prefix);
+    return buckets.open(S3Server.URL + "/" + prefix);
   }
 
   @Override
@@ -48,8 +48,8 @@ class S3BucketTest extends BucketContract {
   void aUrlWithoutAPrefixIsTheWholeBucket() {
     bucket().put("a", TEXT);
 
-    assertThat(buckets.open(Minio.URL).get(prefix + "/a")).isEqualTo(TEXT);
-    assertThat(buckets.open(Minio.URL).folders("")).containsExactly("acme");
+    assertThat(buckets.open(S3Server.URL).get(prefix + "/a")).isEqualTo(TEXT);
+    assertThat(buckets.open(S3Server.URL).folders("")).containsExactly("acme");
   }
 
   @Test
@@ -59,7 +59,7 @@ class S3BucketTest extends BucketContract {
 
   @Test
   void wrongKeysAreAFault() {
-    new Minio.Keys(Minio.OWNER.id(), "secret-of-another", "").use();
+    new S3Server.Keys(S3Server.OWNER.id(), "secret-of-another", "").use();
 
     assertAllFail(bucket(), "403", "check the node's credentials");
   }

@@ -10,11 +10,14 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.flotilla.node.config.BackupConfig;
+import io.flotilla.node.config.ConfigLoader;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -28,6 +31,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 class S3FaultsTest {
 
+  private final Map<String, String> settings = new HashMap<>();
   private HttpServer server;
   private Buckets buckets = new Buckets(BackupConfig.defaults());
 
@@ -35,14 +39,14 @@ class S3FaultsTest {
   void start() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.start();
-    Minio.OWNER.use();
+    S3Server.OWNER.use();
   }
 
   @AfterEach
   void stop() {
     buckets.close();
     server.stop(0);
-    Minio.Keys.forget();
+    S3Server.Keys.forget();
   }
 
   private Bucket served(HttpHandler handler) {
@@ -52,7 +56,9 @@ class S3FaultsTest {
   private Bucket served(Duration timeout, HttpHandler handler) {
     server.createContext("/", handler);
     String endpoint = "http://127.0.0.1:" + server.getAddress().getPort();
-    buckets = new Buckets(new BackupConfig("", false, endpoint, "", timeout));
+    settings.put("FLOTILLA_BACKUP_S3_ENDPOINT", endpoint);
+    settings.put("FLOTILLA_BACKUP_S3_TIMEOUT", timeout.toSeconds() + "s");
+    buckets = new Buckets(ConfigLoader.readBackup(settings));
     return buckets.open("s3://acme/prod");
   }
 
@@ -151,5 +157,50 @@ class S3FaultsTest {
     bucket.delete(List.of("a"));
 
     assertThat(checksums).hasSize(2).doesNotContainNull().startsWith("eB5eJF1ptWaXm4bijSPyxw==");
+  }
+
+  @Test
+  void aBucketThatRequiresEncryptionNamesTheSettingAndThenGetsTheHeaders() {
+    Bucket plain =
+        served(
+            exchange -> {
+              var headers = exchange.getRequestHeaders();
+              boolean allowed =
+                  "aws:kms".equals(headers.getFirst("x-amz-server-side-encryption"))
+                      && "alias/acme"
+                          .equals(headers.getFirst("x-amz-server-side-encryption-aws-kms-key-id"));
+              answer(exchange, allowed ? 200 : 403, "");
+            });
+    assertFault(() -> plain.put("a", TEXT)).contains("set backup.s3.encryption");
+
+    settings.put("FLOTILLA_BACKUP_S3_ENCRYPTION", "aws:kms");
+    settings.put("FLOTILLA_BACKUP_S3_KMS_KEY", "alias/acme");
+
+    try (Buckets encrypting = new Buckets(ConfigLoader.readBackup(settings))) {
+      encrypting.open(plain.url()).put("a", TEXT);
+    }
+  }
+
+  @Test
+  void aServiceWithoutBatchDeletesGetsSingleOnes() {
+    List<String> deleted = new CopyOnWriteArrayList<>();
+    Bucket bucket =
+        served(
+            exchange -> {
+              String path = exchange.getRequestURI().getPath();
+              if (!exchange.getRequestMethod().equals("DELETE")) {
+                answer(exchange, 400, "<Error><Code>InvalidArgument</Code></Error>");
+              } else if (path.endsWith("gone")) {
+                answer(exchange, 404, "<Error><Code>NoSuchKey</Code></Error>");
+              } else {
+                deleted.add(path);
+                answer(exchange, path.endsWith("locked") ? 403 : 200, "");
+              }
+            });
+
+    bucket.delete(List.of("a", "gone", "b"));
+
+    assertThat(deleted).containsExactlyInAnyOrder("/acme/prod/a", "/acme/prod/b");
+    assertFault(() -> bucket.delete(List.of("locked"))).contains("403");
   }
 }

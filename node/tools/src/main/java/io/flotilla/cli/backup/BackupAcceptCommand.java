@@ -93,7 +93,7 @@ final class BackupAcceptCommand extends ClusterAction<BackupAcceptCommand.Output
         "Another copy of this cluster has written " + Text.count(found.points(), "point") + ".");
     if (found.newest() != null) {
       lines.add(
-          "The newest is " + found.newest().name() + ", of " + found.newest().text(utc()) + ".");
+          "The newest is " + found.newest().name() + ", of " + found.newest().end(utc()) + ".");
     }
     if (!found.topics().isEmpty()) {
       lines.add("Only that copy has these topics: " + String.join(", ", found.topics()));

@@ -15,10 +15,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla backup list [URL]}. */
+@Command(footer = {"", BucketReading.HELP})
 @Examples(
     value = {"flotilla backup list", "flotilla backup list s3://acme/prod --prefix orders"},
     seeAlso = {"flotilla topic restore", "flotilla cluster restore"})
@@ -97,8 +99,13 @@ final class BackupListCommand extends ClusterAction<BackupListCommand.Output> {
   }
 
   @Override
-  protected ExitCode run(FlotillaClient client, Printer printer) {
-    BackupList found = client.admin().backups().list(url, prefix);
+  protected ExitCode run(FlotillaClient client, Printer printer) throws InterruptedException {
+    BackupList found =
+        BucketReading.of(
+            url,
+            printer.terminal(),
+            () -> client.admin().backups().list(url, prefix),
+            (server, environment) -> server.listBackups(environment, url, prefix));
     Output output = new Output(found.url(), found.clusters().stream().map(ClusterRow::of).toList());
     printer.one(output, all -> text(all, printer.wide()));
     return ExitCode.DONE;
@@ -127,7 +134,7 @@ final class BackupListCommand extends ClusterAction<BackupListCommand.Output> {
                 : ", from "
                     + TimeConverter.ended(cluster.oldest(), utc())
                     + " to "
-                    + newest.text(utc())));
+                    + newest.end(utc())));
     if (newest != null && !newest.whole()) {
       lines.add("last whole " + TimeConverter.ended(cluster.newestWhole(), utc()));
     }

@@ -2,11 +2,16 @@ package io.flotilla.cli.backup;
 
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.command.TypedName;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
+import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
+import io.flotilla.client.BackupStatus;
 import io.flotilla.client.Backups;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.text.DisplayFormat;
+import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -39,7 +44,9 @@ final class BackupStartCommand extends ClusterAction<StatusOutput> {
   @Option(
       names = "--keep",
       paramLabel = "DURATION",
-      description = "How long a point stays restorable. Default: unchanged, or 7d.")
+      description =
+          "How long a point stays restorable. A shorter time takes effect after a day, or the"
+              + " nodes' backup.keep-delay. Default: unchanged, or 7d.")
   @Nullable Duration keep;
 
   @Option(
@@ -47,6 +54,12 @@ final class BackupStartCommand extends ClusterAction<StatusOutput> {
       paramLabel = "DURATION",
       description = "The time between two points, 100ms to 1h. Default: unchanged, or 10s.")
   @Nullable Duration interval;
+
+  @Option(
+      names = {"-y", "--yes"},
+      description =
+          "Does not ask before it shortens the window. Required for that without a terminal.")
+  boolean yes;
 
   @Override
   protected String intent() {
@@ -59,14 +72,34 @@ final class BackupStartCommand extends ClusterAction<StatusOutput> {
   }
 
   @Override
-  protected ExitCode run(FlotillaClient client, Printer printer) {
+  protected ExitCode run(FlotillaClient client, Printer printer) throws IOException {
+    if (keep != null && !yes) {
+      confirm(keep, client.admin().backups().describe(), printer.terminal());
+    }
     Backups.Started started = client.admin().backups().start(url, keep, interval);
     started.warnings().forEach(one -> printer.terminal().note("warning: " + Text.printable(one)));
     StatusOutput status = StatusOutput.of(started.status());
     printer.one(
         status,
         "backing up to " + Text.printable(status.url()) + ": " + status.settings(),
-        "Next: flotilla backup status");
+        status.nextKeepMs() == 0
+            ? "Next: flotilla backup status"
+            : "The window " + status.shrinking(utc()));
     return ExitCode.DONE;
+  }
+
+  private void confirm(Duration wanted, BackupStatus now, Terminal terminal) throws IOException {
+    if (wanted.compareTo(now.keep()) < 0) {
+      terminal.note(
+          "This shortens the window from %s to %s. Older points will be deleted for good,"
+              .formatted(DisplayFormat.span(now.keep()), DisplayFormat.span(wanted)));
+      terminal.note(
+          "with the topics and events that were deleted before "
+              + Text.time(now.clock().minus(wanted), utc())
+              + ".");
+      TypedName sure = new TypedName("the window", "shorten", "shorten", "changed");
+      sure.requireTerminal(terminal);
+      sure.ask(terminal);
+    }
   }
 }

@@ -31,7 +31,7 @@ final class BackupStopCommand extends ClusterAction<StatusOutput> {
         status,
         status.url().isEmpty()
             ? "there is no backup. Nothing changed."
-            : "the backup is stopped. Its objects stay in "
+            : "the backup is stopped, so new events cannot be restored. Its objects stay in "
                 + Text.printable(status.url())
                 + ", also beyond the window.");
     return ExitCode.DONE;

@@ -12,6 +12,7 @@ import io.flotilla.client.FlotillaClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -23,7 +24,8 @@ import picocli.CommandLine.Parameters;
       "",
       "It downloads all events of the point. The exit code is 1 if a restore would lack",
       "something. A damaged segment of the running backup is uploaded again, if the nodes still",
-      "have its events."
+      "have its events. If the URL has this cluster's backup, that one is meant.",
+      BucketReading.HELP
     })
 @Examples(
     value = {"flotilla backup verify", "flotilla backup verify s3://acme/prod -o json"},
@@ -63,14 +65,16 @@ final class BackupVerifyCommand extends ClusterAction<BackupVerifyCommand.Output
   }
 
   @Override
-  protected ExitCode run(FlotillaClient client, Printer printer) {
+  protected ExitCode run(FlotillaClient client, Printer printer) throws InterruptedException {
     BackupVerification found;
     try (Progress progress = new Progress(printer.terminal())) {
+      Consumer<BackupVerification> show = sofar -> progress.show(progress(sofar));
       found =
-          client
-              .admin()
-              .backups()
-              .verify(point.source(url), within, sofar -> progress.show(progress(sofar)));
+          BucketReading.of(
+              url,
+              printer.terminal(),
+              () -> client.admin().backups().verify(point.source(url), within, show),
+              (server, environment) -> server.verifyBackup(environment, point.source(url), show));
     }
     Output output =
         new Output(

@@ -1,6 +1,7 @@
 package io.flotilla.cli.backup;
 
 import io.flotilla.cli.output.Doc;
+import io.flotilla.cli.output.Text;
 import io.flotilla.client.BackupPoint;
 import java.time.Instant;
 
@@ -16,8 +17,13 @@ record PointOutput(
     return new PointOutput(point.name(), point.began(), point.ended(), point.whole());
   }
 
-  /** Its time, and whether it lacks something. */
+  /** The time up to which it has everything. Its end may be many seconds later. */
   String text(boolean utc) {
+    return whole ? "all that was acknowledged before " + Text.time(began, utc) : end(utc);
+  }
+
+  /** Its time for {@code --at}, and whether it lacks something. */
+  String end(boolean utc) {
     return TimeConverter.ended(ended, utc) + (whole ? "" : " (not whole: a Raft group was behind)");
   }
 }

@@ -20,7 +20,8 @@ record StatusOutput(
     @Doc("How long a point stays restorable.") long keepMs,
     @Doc("The time between two points.") long intervalMs,
     @Doc("When it was started; null if it never ran.") @Nullable Instant started,
-    @Doc("The oldest point; null if none is known.") @Nullable Instant restorableFrom,
+    @Doc("The oldest point, or the last loss if that is later; null if none is known.")
+        @Nullable Instant restorableFrom,
     @Doc("All that was acknowledged before this time is restorable; null if not known.")
         @Nullable Instant restorableTo,
     @Doc("The time since restorable_to, by the cluster's clock; null if not known.")
@@ -36,7 +37,14 @@ record StatusOutput(
         List<String> lostObjects,
     @Doc("Events that were deleted before their upload, since the metadata leader began.")
         long missedEvents,
-    @Doc("How many topics were created with backup=false.") int excludedTopics) {
+    @Doc("How many topics were created with backup=false.") int excludedTopics,
+    @Doc("When it was stopped; null if it runs, or never ran.") @Nullable Instant stopped,
+    @Doc("A shorter window that is not in force yet; 0 if none.") long nextKeepMs,
+    @Doc("When that takes effect; null if there is none.") @Nullable Instant nextKeepFrom,
+    @Doc("The last object that was found missing or damaged within the window; empty if none.")
+        String loss,
+    @Doc("When that was. Earlier points may need it. Null if there is none.")
+        @Nullable Instant lossAt) {
 
   @Doc("A Raft group whose newest events are not restorable.")
   record Behind(
@@ -55,6 +63,8 @@ record StatusOutput(
 
   static StatusOutput of(BackupStatus status) {
     Duration lag = status.lag();
+    BackupStatus.NextKeep next = status.nextKeep();
+    BackupStatus.Loss loss = status.loss();
     return new StatusOutput(
         status.running(),
         status.url(),
@@ -74,7 +84,12 @@ record StatusOutput(
         status.foreignPoint(),
         status.lostObjects(),
         status.missedEvents(),
-        status.excludedTopics());
+        status.excludedTopics(),
+        status.stopped(),
+        next == null ? 0 : next.keep().toMillis(),
+        next == null ? null : next.from(),
+        loss == null ? "" : loss.what(),
+        loss == null ? null : loss.at());
   }
 
   String settings() {
@@ -82,6 +97,17 @@ record StatusOutput(
         + DurationConverter.text(Duration.ofMillis(intervalMs))
         + ", kept for "
         + DurationConverter.text(Duration.ofMillis(keepMs));
+  }
+
+  /** Empty unless the window is about to shrink. */
+  String shrinking(boolean utc) {
+    return nextKeepMs == 0
+        ? ""
+        : "shrinks to %s at %s. To cancel that: flotilla backup start --keep %s"
+            .formatted(
+                DurationConverter.text(Duration.ofMillis(nextKeepMs)),
+                Text.time(nextKeepFrom, utc),
+                DurationConverter.text(Duration.ofMillis(keepMs)));
   }
 
   List<String> text(boolean utc) {
@@ -102,6 +128,8 @@ record StatusOutput(
         lines,
         "left out",
         excludedTopics == 0 ? "" : Text.count(excludedTopics, "topic") + " with backup=false");
+    add(lines, "window", shrinking(utc));
+    add(lines, "last loss", loss.isEmpty() ? "" : Text.time(lossAt, utc) + ": " + loss);
     add(lines, "problem", problem);
     behind.forEach(one -> add(lines, "behind", one.text()));
     lostObjects.forEach(one -> add(lines, "lost", one));

@@ -5,6 +5,7 @@ import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.error.Failures;
 import io.flotilla.cli.output.Printer;
+import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.Restore;
@@ -12,12 +13,14 @@ import io.flotilla.client.TopicRestore;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code flotilla topic restore NAME}. */
+/** {@code flotilla topic restore NAME...}. */
 @Command(
     footer = {
       "",
@@ -38,8 +41,11 @@ import picocli.CommandLine.Parameters;
     })
 public final class TopicRestoreCommand extends ClusterAction<RestoreOutput> {
 
-  @Parameters(paramLabel = "NAME", description = "The topic's name in the backup.")
-  String name = "";
+  @Parameters(
+      paramLabel = "NAME",
+      arity = "1..*",
+      description = "The topic's name in the backup. Several are restored and reported in turn.")
+  List<String> names = List.of();
 
   @Option(
       names = "--as",
@@ -57,8 +63,10 @@ public final class TopicRestoreCommand extends ClusterAction<RestoreOutput> {
   @Option(
       names = "--id",
       paramLabel = "N",
-      description = "The topic's id in the backup, if several topics had the name.")
-  long topicId;
+      split = ",",
+      description =
+          "The topic's id in the backup, if several topics had the name. One for each NAME.")
+  List<Long> topicIds = new ArrayList<>();
 
   @Mixin PointOptions point = new PointOptions();
 
@@ -66,7 +74,7 @@ public final class TopicRestoreCommand extends ClusterAction<RestoreOutput> {
 
   @Override
   protected String intent() {
-    return "restore topic \"" + name + "\"";
+    return names.size() == 1 ? "restore topic \"" + names.get(0) + "\"" : "restore the topics";
   }
 
   @Override
@@ -76,19 +84,42 @@ public final class TopicRestoreCommand extends ClusterAction<RestoreOutput> {
 
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) throws InterruptedException {
+    if (names.size() > 1 && !newName.isEmpty()) {
+      throw cannot("--as is the name of one topic", "restore them one by one");
+    }
+    if (!topicIds.isEmpty() && topicIds.size() != names.size()) {
+      throw cannot("--id needs one id for each name", "separate the ids with commas");
+    }
+    ExitCode result = ExitCode.DONE;
+    for (int i = 0; i < names.size(); i++) {
+      ExitCode one =
+          restore(names.get(i), topicIds.isEmpty() ? 0 : topicIds.get(i), client, printer);
+      result = result == ExitCode.NO ? result : one;
+    }
+    return result;
+  }
+
+  private ExitCode restore(String name, long topicId, FlotillaClient client, Printer printer)
+      throws InterruptedException {
     var wanted =
         new TopicRestore(name, topicId, newName, point.source(url), how.partial, how.dryRun);
     Restore begun;
     try {
       begun = client.admin().backups().restoreTopic(wanted, timeout());
     } catch (FlotillaClientException e) {
-      throw explained(e);
+      if (names.size() == 1 || e.kind() != FlotillaClientException.Kind.REFUSED) {
+        throw explained(name, e);
+      }
+      printer
+          .terminal()
+          .note(Text.printable("cannot restore topic " + name + ": " + e.getMessage()));
+      return ExitCode.NO;
     }
     return how.finish(begun, client.admin(), printer, utc());
   }
 
   /** The usual advice for these reasons is about the cluster's topics, not those of a backup. */
-  private RuntimeException explained(FlotillaClientException e) {
+  private RuntimeException explained(String name, FlotillaClientException e) {
     String message = "cannot " + intent() + ": " + e.getMessage();
     if (e.reason() == ErrorReason.ERROR_REASON_TOPIC_EXISTS) {
       return Failures.advised(

@@ -198,8 +198,8 @@ final class RecoverCommand extends ClusterAction<RecoverCommand.Output> {
       lines.add(
           "recovered without nodes "
               + names(reply.lostNodes())
-              + "; the missing replicas are being rebuilt."
-              + " Next: flotilla cluster health --wait");
+              + ". Start them with empty disks, or add others, so that the missing replicas are"
+              + " rebuilt. Next: flotilla cluster health --wait");
     } else if (reply.lostNodes().isEmpty()) {
       lines.add("No copy is left: start a lost node with its disk, or delete the topics.");
     } else {

@@ -1,12 +1,16 @@
 package io.flotilla.cli.local;
 
 import io.flotilla.cli.error.CliException;
+import io.flotilla.client.BackupList;
+import io.flotilla.client.BackupSource;
+import io.flotilla.client.BackupVerification;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.ServiceLoader;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.ObjIntConsumer;
 
@@ -54,6 +58,14 @@ public interface Server {
    */
   List<String> export(
       Path dir, String topic, IntPredicate chosen, ObjIntConsumer<StoredBatch> batches);
+
+  /** Lists backups without a cluster. The environment has the settings for S3. */
+  BackupList listBackups(Map<String, String> environment, String url, String prefix);
+
+  /** Verifies a backup likewise. */
+  BackupVerification verifyBackup(
+      Map<String, String> environment, BackupSource source, Consumer<BackupVerification> progress)
+      throws InterruptedException;
 
   /** An operation on a data folder. */
   interface Operation<T> {

@@ -1,6 +1,9 @@
 package io.flotilla.cli.topic;
 
+import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
+import io.flotilla.client.Admin;
+import io.flotilla.client.FlotillaClientException;
 import java.time.Duration;
 import java.time.Instant;
 import picocli.CommandLine.Option;
@@ -24,5 +27,21 @@ final class BackupFirst {
         + " until "
         + Text.time(until, utc)
         + ", and erases them within 4 more days.";
+  }
+
+  /** Before the question: an operator who once started a backup may rely on it. */
+  static void warnIfStopped(Admin admin, Terminal terminal, boolean utc) {
+    Instant stopped;
+    try {
+      stopped = admin.backups().describe().stopped();
+    } catch (FlotillaClientException noBackupOrNoRight) {
+      return;
+    }
+    if (stopped != null) {
+      terminal.note(
+          "warning: the backup is stopped, so events since "
+              + Text.time(stopped, utc)
+              + " cannot be restored. To continue it: flotilla backup start");
+    }
   }
 }

@@ -91,6 +91,7 @@ final class TopicDeleteCommand extends ClusterAction<List<TopicDeleteCommand.Out
       confirmation(names.size()).requireTerminal(terminal);
     }
     Map<String, TopicDescription> known = known(client.admin(), true);
+    BackupFirst.warnIfStopped(client.admin(), terminal, utc());
     if (!yes && !dryRun && !known.isEmpty()) {
       describe(known.values(), terminal);
       confirmation(known.size()).ask(terminal, () -> ids(client.admin()));
@@ -200,10 +201,9 @@ final class TopicDeleteCommand extends ClusterAction<List<TopicDeleteCommand.Out
         "deleted " + what + size,
         backup.kept(Objects.requireNonNull(one.restorableUntil()), utc())
             + (saved.size() < done.size() ? " It has " + saved.size() + " of these topics." : ""),
-        (done.size() == 1 ? "To undo it" : "To undo it, for each topic")
-            + ": flotilla topic restore "
-            + one.name()
+        "To undo it: flotilla topic restore "
+            + Text.join(" ", saved.stream().map(Output::name).toList())
             + " --id "
-            + one.topicId());
+            + Text.join(",", saved.stream().map(Output::topicId).toList()));
   }
 }

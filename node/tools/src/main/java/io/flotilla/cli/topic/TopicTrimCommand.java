@@ -105,6 +105,7 @@ final class TopicTrimCommand extends ClusterAction<List<TopicTrimCommand.Row>> {
     long events = plan.stream().mapToLong(Row::events).sum();
     if (events > 0) {
       noteEvicted(client.admin(), terminal);
+      BackupFirst.warnIfStopped(client.admin(), terminal, utc());
     }
     if (!dryRun && events > 0) {
       if (!yes) {

@@ -15,10 +15,17 @@ import io.flotilla.proto.state.v1.Segment;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +41,9 @@ public record BackupFolder(Bucket bucket, String clusterId) {
 
   /** The format that this version writes. Newer ones are refused. */
   public static final int FORMAT = 1;
+
+  /** S3 lists this many objects in one request. */
+  private static final int PAGE_OBJECTS = 1_000;
 
   private static final Pattern CLUSTER_ID = Pattern.compile("[A-Za-z0-9_-]{1,64}");
 
@@ -67,10 +77,10 @@ public record BackupFolder(Bucket bucket, String clusterId) {
     return bucket.url() + "/" + path(name);
   }
 
-  /** Creates the folder and its marker. Only the start of a backup may do so. */
+  /** Creates the folder and its marker. The caller must know that it is mounted. */
   public void create() {
     bucket.createRoot();
-    if (exists()) {
+    if (hasMarker()) {
       requireFormat(read(ObjectNames.MARKER, BackupMarker.parser()).getFormat());
     } else {
       ByteString marker = BackupMarker.newBuilder().setFormat(FORMAT).build().toByteString();
@@ -83,13 +93,23 @@ public record BackupFolder(Bucket bucket, String clusterId) {
     return segment.getBytes() + Integer.BYTES;
   }
 
-  /** Whether its marker is there. */
+  /** Whether it holds a backup. The loss of the marker alone does not hide one. */
   public boolean exists() {
+    return hasMarker() || (hasAny(ObjectNames.CATALOGS) && hasAny(ObjectNames.POINTS));
+  }
+
+  private boolean hasAny(String folder) {
+    List<Bucket.Listed> first = new ArrayList<>();
+    bucket.list(path(folder), "", one -> !first.add(one));
+    return !first.isEmpty();
+  }
+
+  public boolean hasMarker() {
     return bucket.get(path(ObjectNames.MARKER), 0, 1) != null;
   }
 
   /** A file system that is not mounted would take writes, and seem to have lost all objects. */
-  void requireMounted() {
+  public void requireMounted() {
     if (bucket.isFolder() && !exists()) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE,
@@ -202,8 +222,82 @@ public record BackupFolder(Bucket bucket, String clusterId) {
     return point;
   }
 
+  /** Many points share a catalog, and nothing can be restored without it. So it has a copy. */
   public Catalog catalog(Point point) {
-    return read(ObjectNames.catalog(point.getCatalog()), Catalog.parser());
+    return orCopy(
+        () -> read(ObjectNames.catalog(point.getCatalog()), Catalog.parser()),
+        () -> read(ObjectNames.catalogCopy(point.getCatalog()), Catalog.parser()));
+  }
+
+  /** If both an object and its copy are lost, the error names the object. */
+  private static <T> T orCopy(Supplier<T> object, Supplier<T> copy) {
+    try {
+      return object.get();
+    } catch (FlotillaException why) {
+      if (!isDamage(why)) {
+        throw why;
+      }
+      try {
+        return copy.get();
+      } catch (FlotillaException too) {
+        throw isDamage(too) ? why : too;
+      }
+    }
+  }
+
+  /** Reads objects. Says what is wrong with the first bad one; null if all are intact. */
+  public @Nullable String damageOf(String... names) {
+    try {
+      for (String name : names) {
+        var unused = message(name, HeapCost.MAX);
+      }
+      return null;
+    } catch (FlotillaException why) {
+      if (!isDamage(why)) {
+        throw why;
+      }
+      return why.getMessage();
+    }
+  }
+
+  /** Likewise for a point, and both copies of its catalog. */
+  public @Nullable String damageOf(PointName name, Point point) {
+    return damageOf(
+        ObjectNames.point(name),
+        ObjectNames.catalog(point.getCatalog()),
+        ObjectNames.catalogCopy(point.getCatalog()));
+  }
+
+  /**
+   * Which of some objects a folder lacks. It lists only the pages that should have them.
+   *
+   * @param inTime if false, the later names are not looked for
+   */
+  public List<String> missing(String folder, Collection<String> names, BooleanSupplier inTime) {
+    TreeSet<String> wanted = new TreeSet<>(names);
+    List<String> missing = new ArrayList<>();
+    AtomicBoolean stopped = new AtomicBoolean(true);
+    while (!wanted.isEmpty() && stopped.getAndSet(false)) {
+      if (!inTime.getAsBoolean()) {
+        return missing;
+      }
+      AtomicInteger others = new AtomicInteger();
+      int before = wanted.size();
+      String first = wanted.first();
+      list(
+          folder,
+          first.substring(0, first.length() - 1),
+          one -> {
+            missing.addAll(wanted.headSet(one.name()));
+            wanted.headSet(one.name()).clear();
+            others.set(wanted.remove(one.name()) ? 0 : others.get() + 1);
+            boolean skips = wanted.size() < before && others.get() >= PAGE_OBJECTS;
+            stopped.set(wanted.isEmpty() || skips || !inTime.getAsBoolean());
+            return !stopped.get();
+          });
+    }
+    missing.addAll(wanted);
+    return missing;
   }
 
   private void requireFormat(int format) {

@@ -27,7 +27,7 @@ public final class ManifestIndex {
 
   /** Parts are read ahead up to this size. */
   private static final int AHEAD_BYTES =
-      (int) Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 16);
+      (int) Math.min(12 << 20, Runtime.getRuntime().maxMemory() / 32);
 
   /** The most parts that are read at the same time. */
   public static final int AHEAD_MAX = 32;
@@ -47,6 +47,10 @@ public final class ManifestIndex {
   private final Executor readers;
   private final Map<PartitionId, SavedPartition> partitions = new HashMap<>();
   private final List<String> damage = new ArrayList<>();
+
+  /** The parts that are lost, and whose copies were read instead. */
+  private final BitSet copied = new BitSet();
+
   private Manifest manifest = Manifest.getDefaultInstance();
 
   public ManifestIndex(BackupFolder folder, long raftGroup, Executor readers) {
@@ -67,6 +71,7 @@ public final class ManifestIndex {
     if (!continues) {
       partitions.clear();
       damage.clear();
+      copied.clear();
     }
     if (next.getParts() < 0 || next.getParts() > PARTS_MAX) {
       throw folder.damaged(ObjectNames.group(raftGroup), "has a manifest with too many parts");
@@ -124,11 +129,30 @@ public final class ManifestIndex {
         if (!BackupFolder.isDamage(why)) {
           throw why;
         }
-        damaged.accept(why);
+        if (!copied.get(part)) {
+          damaged.accept(why);
+        }
+        read = copy(of, part, copied.get(part) ? damaged : none -> {});
       }
       for (ManifestEntry entry : read.getEntriesList()) {
         visitor.visit(part, entry);
       }
+    }
+  }
+
+  /** The entries of a lost part except its events; none if it has no copy. */
+  private ManifestPart copy(Manifest of, int part, Consumer<FlotillaException> damaged) {
+    try {
+      ManifestPart copy =
+          folder.read(ObjectNames.partCopy(raftGroup, of.getCycle(), part), ManifestPart.parser());
+      copied.set(part);
+      return copy;
+    } catch (FlotillaException why) {
+      if (!BackupFolder.isDamage(why)) {
+        throw why;
+      }
+      damaged.accept(why);
+      return ManifestPart.getDefaultInstance();
     }
   }
 

@@ -19,6 +19,7 @@ import java.util.regex.Pattern;
  * catalogs/NUMBER-RANDOM
  * moves/NUMBER
  * groups/RAFT_GROUP/NUMBER-RANDOM/m-PART
+ * groups/RAFT_GROUP/NUMBER-RANDOM/i-PART
  * groups/RAFT_GROUP/NUMBER-RANDOM/s-TOPIC_ID-PARTITION-FIRST_OFFSET-RANDOM
  * </pre>
  */
@@ -47,6 +48,11 @@ public final class ObjectNames {
     return CATALOGS + format("%016d-%016x", id.getNumber(), id.getRandom());
   }
 
+  /** The second copy of a catalog. */
+  public static String catalogCopy(CatalogId id) {
+    return catalog(id.toBuilder().setRandom(~id.getRandom()).build());
+  }
+
   public static String group(long raftGroup) {
     return GROUPS + raftGroup + "/";
   }
@@ -57,6 +63,11 @@ public final class ObjectNames {
 
   public static String part(long raftGroup, Cycle cycle, int part) {
     return cycle(raftGroup, cycle) + format("m-%06d", part);
+  }
+
+  /** The copy of a part, without its events. */
+  public static String partCopy(long raftGroup, Cycle cycle, int part) {
+    return cycle(raftGroup, cycle) + format("i-%06d", part);
   }
 
   public static String segment(long raftGroup, PartitionId partition, Segment segment) {

@@ -31,7 +31,7 @@ public final class SegmentFile {
   /** Adds the batches of a log up to an offset, or until the segment has reached a size. */
   public void addFrom(LogReader log, long end, long bytesMax) {
     while (end() < end && bytes() < bytesMax) {
-      List<StoredBatch> batches = log.read(end(), end, blockBytes);
+      List<StoredBatch> batches = log.read(end(), end, (int) Math.min(blockBytes, bytesMax));
       batches.forEach(this::add);
       if (batches.isEmpty()) {
         segment.setEndOffset(end); // Compaction has removed the rest.

@@ -4,23 +4,19 @@ import io.flotilla.batch.StoredBatches;
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.ManifestIndex;
 import io.flotilla.node.backup.format.SegmentFile;
-import io.flotilla.node.backup.format.Waiting;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.ImportBatches;
 import io.flotilla.proto.state.v1.Segment;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.StoredBatch;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -53,20 +49,14 @@ record EventImport(
                       why + ": any offset of topic " + copy.topic.getName() + " may be affected"));
     }
     begin(sound(all));
-    List<CompletableFuture<Void>> workers = new ArrayList<>();
-    Queue<PartitionCopy> waiting = new ConcurrentLinkedQueue<>(sound(all));
-    for (int i = 0; i < RestoreContext.WORKERS; i++) {
-      workers.add(CompletableFuture.runAsync(() -> importSegments(waiting), context.workers()));
-    }
-    Waiting.result(
-        CompletableFuture.allOf(workers.toArray(CompletableFuture<?>[]::new)),
-        Duration.ofDays(365),
-        ErrorReason.ERROR_REASON_INTERNAL,
-        "an import");
+    sideBySide(sound(all), this::importSegments);
+    sideBySide(
+        sound(all).stream()
+            .collect(
+                Collectors.groupingBy(copy -> copy.index, LinkedHashMap::new, Collectors.toList()))
+            .entrySet(),
+        (group, buffer) -> importTails(group.getKey(), group.getValue(), buffer));
     ImportBuffer buffer = new ImportBuffer(context, commit);
-    sound(all).stream()
-        .collect(Collectors.groupingBy(copy -> copy.index, LinkedHashMap::new, Collectors.toList()))
-        .forEach((index, copies) -> importTails(index, copies, buffer));
     for (PartitionCopy copy : sound(all)) {
       long end = copy.saved.log().getEndOffset();
       add(copy, end, List.of(), end, buffer);
@@ -113,24 +103,21 @@ record EventImport(
     }
   }
 
-  private void importSegments(Queue<PartitionCopy> waiting) {
-    ImportBuffer buffer = new ImportBuffer(context, commit);
-    try {
-      for (PartitionCopy copy = waiting.poll(); copy != null; copy = waiting.poll()) {
-        for (Segment segment : copy.saved.segments()) {
-          if (segment.getEndOffset() > copy.needed() && copy.failure == null) {
-            add(
-                copy,
-                segment.getFirstOffset(),
-                read(copy, segment),
-                segment.getEndOffset(),
-                buffer);
-          }
-        }
+  private <T> void sideBySide(Collection<T> all, BiConsumer<T, ImportBuffer> importing) {
+    context.sideBySide(
+        all,
+        some -> {
+          ImportBuffer buffer = new ImportBuffer(context, commit);
+          some.forEachRemaining(one -> importing.accept(one, buffer));
+          buffer.flush();
+        });
+  }
+
+  private void importSegments(PartitionCopy copy, ImportBuffer buffer) {
+    for (Segment segment : copy.saved.segments()) {
+      if (segment.getEndOffset() > copy.needed() && copy.failure == null) {
+        add(copy, segment.getFirstOffset(), read(copy, segment), segment.getEndOffset(), buffer);
       }
-      buffer.flush();
-    } finally {
-      waiting.clear(); // After a fault, the other workers end soon.
     }
   }
 

@@ -250,6 +250,10 @@ final class OffsetImport {
         for (var one : page.command().getImportOffsetsBuilder().getOffsetsBuilderList()) {
           ConsumerGroupOutcome group = requireNonNull(groups.get(one.getGroup()));
           one.getStateBuilder().setGeneration(group.getBornGeneration());
+          if (page.copy().lags) { // Otherwise the group would skip new events.
+            long end = page.copy().saved.log().getEndOffset();
+            one.getStateBuilder().setOffset(Math.min(one.getState().getOffset(), end));
+          }
           if (!group.getWork()) { // A consumer group has the name now, and keeps its kind.
             one.getStateBuilder().clearWork();
           }

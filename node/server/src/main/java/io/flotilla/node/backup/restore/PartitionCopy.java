@@ -22,6 +22,9 @@ final class PartitionCopy {
   final ManifestIndex index;
   final SavedPartition saved;
 
+  /** Whether its committed offsets and scheduled events may be ahead of its log. */
+  final boolean lags;
+
   /** The target's end, with the imports that are about to be committed. */
   volatile long next;
 
@@ -37,6 +40,7 @@ final class PartitionCopy {
     this.target = new PartitionId(targetTopicId, number);
     this.index = cluster.index(topic.getRaftGroups(number));
     this.saved = index.partition(source);
+    this.lags = cluster.lags(source);
   }
 
   /** All partitions of a topic. */

@@ -9,6 +9,7 @@ import io.flotilla.node.backup.format.PointName;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.Catalog;
 import io.flotilla.proto.state.v1.CatalogTopic;
+import io.flotilla.proto.state.v1.PointWriters;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -28,7 +29,7 @@ public final class PointChoice {
   private final BackupFolder folder;
   private final Executor readers;
   private final long atMs;
-  private final @Nullable PointName named;
+  private @Nullable PointName named;
   private final PointList all;
   private final List<String> warnings = new ArrayList<>();
   private final SavedCluster newest;
@@ -55,6 +56,9 @@ public final class PointChoice {
     PointName foreign = all.foreignTo(last.point().getWriters());
     boolean forked =
         foreign != null && !all.candidates().subList(0, warnings.size()).contains(foreign);
+    if (forked && atMs > 0) {
+      named = onlyHistoryAt(atMs);
+    }
     if (forked && named == null) {
       throw FlotillaException.invalid(
           ("two copies of this cluster have written to %s. Choose a point with --point: the last"
@@ -64,6 +68,20 @@ public final class PointChoice {
     boolean otherCopy =
         named != null && foreign != null && !named.belongsTo(last.point().getWriters());
     this.newest = otherCopy ? new SavedCluster(folder, requireNonNull(foreign), readers) : last;
+  }
+
+  /**
+   * The last point by a time, if it continues all earlier ones; otherwise null. So it is before a
+   * forced recovery, even if the recovered metadata does not know the last points.
+   */
+  private @Nullable PointName onlyHistoryAt(long timeMs) {
+    PointName last = by(timeMs).candidates().get(0);
+    PointWriters history = folder.point(last).getWriters();
+    return PointList.of(folder, 0, one -> one.endedUnixMs() <= timeMs && !one.belongsTo(history))
+            .candidates()
+            .isEmpty()
+        ? last
+        : null;
   }
 
   private FlotillaException noPoint(String why) {
@@ -83,7 +101,18 @@ public final class PointChoice {
       }
     }
     if (named == null && atMs == 0) {
-      return new SavedCluster(folder, candidates.get(0), readers); // Throws.
+      try {
+        return new SavedCluster(folder, candidates.get(0), readers);
+      } catch (FlotillaException why) {
+        long beforeMs = candidates.get(candidates.size() - 1).endedUnixMs() - 1;
+        throw all.count() == candidates.size()
+            ? why
+            : new FlotillaException(
+                why.reason(),
+                why.getMessage()
+                    + ". Take an earlier point: --at "
+                    + Instant.ofEpochMilli(beforeMs));
+      }
     }
     warnings.add("the newest points cannot be read, so tokens that they revoked may work again");
     return new SavedCluster(folder, named != null ? named : by(atMs).candidates().get(0), readers);
@@ -178,8 +207,12 @@ public final class PointChoice {
         last != null
             ? PointList.of(folder, 0, one -> one.number() <= last.number())
             : atMs > 0 ? by(atMs) : all;
-    if (last != null && !points.candidates().contains(last)) {
+    if (last != null && points.candidates().isEmpty()) {
       throw noPoint("no longer has topic " + name + ": it was deleted before the window");
+    }
+    if (last != null && !points.candidates().contains(last)) {
+      warnings.add(
+          "the topic's last point, of " + last.time() + ", is missing, so an earlier one is used");
     }
     Function<SavedCluster, Optional<CatalogTopic>> in =
         saved ->
@@ -222,6 +255,15 @@ public final class PointChoice {
                     .collect(Collectors.joining(", "))));
   }
 
+  /** A backup that was restarted uploads all again, so its first points have less than the last. */
+  private void noteFullerPoint(SavedCluster saved, @Nullable PointName whole) {
+    long runBeganMs = saved.point().getRun();
+    if (whole != null && !saved.name().whole() && whole.endedUnixMs() < runBeganMs) {
+      warnings.add(
+          "the backup was restarted. Its last whole point may have more: --at " + whole.time());
+    }
+  }
+
   /**
    * The last of the points, or one just before it if that lacks nothing. An election makes a point
    * partial, and so does a cluster whose nodes fail one after the other.
@@ -239,6 +281,7 @@ public final class PointChoice {
           if (first != null) {
             warnings.add(first + ", so the point of " + name.time() + " is used");
           }
+          noteFullerPoint(saved, points.whole());
           return saved;
         }
       } catch (FlotillaException fault) {

@@ -1,9 +1,23 @@
 package io.flotilla.node.backup.restore;
 
+import com.google.common.primitives.Longs;
 import io.flotilla.node.backup.format.ManifestIndex;
+import io.flotilla.node.backup.format.Waiting;
 import io.flotilla.node.model.Time;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * What the restores of a node share.
@@ -23,8 +37,36 @@ public record RestoreContext(
     Time time) {
 
   /** This many partitions are imported side by side. Each takes up to 20 MiB of heap. */
-  public static final int WORKERS =
-      (int) Math.max(1, Math.min(4, Runtime.getRuntime().maxMemory() / (120 << 20)));
+  public static final int WORKERS = workers(Runtime.getRuntime().maxMemory());
+
+  private static int workers(long heapBytes) {
+    return (int)
+        Math.max(
+            Longs.constrainToRange(heapBytes / (120 << 20), 1, 4),
+            Math.min(16, heapBytes / (256 << 20)));
+  }
+
+  /** Lets each worker take items until none is left, and waits for all. Throws a worker's fault. */
+  <T> void sideBySide(Collection<T> items, Consumer<Iterator<T>> worker) {
+    Queue<T> waiting = new ConcurrentLinkedQueue<>(items);
+    Runnable task =
+        () -> {
+          try {
+            worker.accept(Stream.generate(waiting::poll).takeWhile(Objects::nonNull).iterator());
+          } finally {
+            waiting.clear(); // After a fault, the other workers end soon.
+          }
+        };
+    List<CompletableFuture<Void>> all = new ArrayList<>();
+    while (all.size() < Math.min(WORKERS, items.size())) {
+      all.add(CompletableFuture.runAsync(task, workers));
+    }
+    Waiting.result(
+        CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new)),
+        Duration.ofDays(365),
+        ErrorReason.ERROR_REASON_INTERNAL,
+        "an import");
+  }
 
   /** The size at which an import ends, unless it has only one batch. */
   int commandBytes() {

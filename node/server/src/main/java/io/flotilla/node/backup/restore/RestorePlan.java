@@ -90,6 +90,7 @@ public record RestorePlan(RestoreJob job, SavedCluster saved, List<CatalogTopic>
     long onDisks = 0;
     boolean evicts = target.image().backup().getRunning();
     boolean needsBackup = false;
+    saved.readManifests(topics, context);
     for (CatalogTopic topic : topics) {
       long bytes = saved.bytes(topic);
       job.setBytes(job.getBytes() + bytes);

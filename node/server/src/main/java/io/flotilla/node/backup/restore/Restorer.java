@@ -193,6 +193,7 @@ public final class Restorer {
     present.values().removeIf(included.negate());
     List<CatalogTopic> wanted = new ArrayList<>(sync.wanted());
     wanted.removeIf(topic -> !present.containsKey(topic.getTopicId()));
+    point.readManifests(wanted, context);
     Map<Long, Long> bytes = new HashMap<>();
     wanted.forEach(topic -> bytes.put(topic.getTopicId(), point.bytes(topic)));
     wanted.sort(Comparator.comparing(topic -> bytes.getOrDefault(topic.getTopicId(), 0L)));
@@ -223,7 +224,14 @@ public final class Restorer {
             job.getPartial() ? this::gap : null,
             (copy, segment) -> {});
     events.run(partitions);
-    new ScheduleImport(events).run(partitions, this::recordLack);
+    partitions.stream()
+        .filter(one -> one.lags && !job.getFollow() && one.saved.log().hasSchedule())
+        .forEach(one -> gap(one + " may lack scheduled events that were published after its end"));
+    // A standby must not count an event as published before it has it.
+    new ScheduleImport(events)
+        .run(
+            partitions.stream().filter(one -> !one.lags || !job.getFollow()).toList(),
+            this::recordLack);
   }
 
   /** The next leader may have to decide on a standby's promotion without the bucket. */

@@ -8,13 +8,15 @@ import io.flotilla.node.backup.format.SavedPartition;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.Catalog;
 import io.flotilla.proto.state.v1.CatalogTopic;
+import io.flotilla.proto.state.v1.Cleanup;
 import io.flotilla.proto.state.v1.Point;
 import io.flotilla.proto.state.v1.PointGroup;
 import java.time.Instant;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +34,8 @@ public final class SavedCluster {
   private final Catalog catalog;
   private final Map<Long, PointGroup> groups = new HashMap<>();
   private final Map<Long, ManifestIndex> indexes;
-  private final Set<Long> read = new HashSet<>();
+  private final Set<Long> read = ConcurrentHashMap.newKeySet();
+  private final Map<PartitionId, Long> lagging = new HashMap<>();
 
   /** Reads a point and its catalog. */
   public SavedCluster(BackupFolder folder, PointName name, Executor readers) {
@@ -47,9 +50,12 @@ public final class SavedCluster {
     this.point = folder.point(name);
     boolean same = earlier != null && earlier.point.getCatalog().equals(point.getCatalog());
     this.catalog = earlier != null && same ? earlier.catalog : checked(folder.catalog(point));
-    this.indexes = earlier == null ? new HashMap<>() : new HashMap<>(earlier.indexes);
+    this.indexes = new ConcurrentHashMap<>(earlier == null ? Map.of() : earlier.indexes);
     point.getGroupsList().forEach(group -> groups.put(group.getRaftGroup(), group));
     indexes.keySet().retainAll(groups.keySet());
+    groups.values().stream()
+        .flatMap(group -> group.getLaggingList().stream())
+        .forEach(one -> lagging.put(PartitionId.of(one.getPartitionId()), one.getSinceUnixMs()));
   }
 
   private Catalog checked(Catalog read) {
@@ -95,6 +101,18 @@ public final class SavedCluster {
     return index;
   }
 
+  /** Reads the manifests of some topics side by side. */
+  void readManifests(List<CatalogTopic> topics, RestoreContext context) {
+    context.sideBySide(
+        topics.stream().flatMap(topic -> topic.getRaftGroupsList().stream()).distinct().toList(),
+        some -> some.forEachRemaining(this::index));
+  }
+
+  /** Whether the point has only the older events of a partition, and its newer offsets. */
+  boolean lags(PartitionId partition) {
+    return lagging.containsKey(partition);
+  }
+
   /** Lets the next use of a manifest try its damaged parts again. */
   void retryDamage() {
     read.removeIf(raftGroup -> !index(raftGroup).damage().isEmpty());
@@ -122,18 +140,27 @@ public final class SavedCluster {
     if (topic.getIncomplete()) {
       return "topic " + topic.getName() + " was itself being restored";
     }
+    String lack = null;
+    long earliest = Long.MAX_VALUE;
     for (int i = 0; i < topic.getPartitions(); i++) {
-      long since = group(topic.getRaftGroups(i)).getBehindSinceUnixMs();
-      if (since != 0) {
-        return "partition %s-%d %s"
-            .formatted(
-                topic.getName(),
-                i,
-                since < 0
-                    ? "was not backed up yet"
-                    : "lacks what was written after " + Instant.ofEpochMilli(since));
+      PartitionId id = new PartitionId((int) topic.getTopicId(), i);
+      long since = lagging.getOrDefault(id, group(topic.getRaftGroups(i)).getBehindSinceUnixMs());
+      if ((since != 0 || lags(id)) && since < earliest) {
+        earliest = since;
+        boolean compacted = topic.getSettings().getCleanupValue() > Cleanup.CLEANUP_DELETE_VALUE;
+        lack =
+            "partition %s-%d %s%s"
+                .formatted(
+                    topic.getName(),
+                    i,
+                    since <= 0
+                        ? "was not backed up yet"
+                        : "lacks what was written after " + Instant.ofEpochMilli(since - 1),
+                    lags(id) && compacted
+                        ? ". Keys that were written again may be missing or older"
+                        : "");
       }
     }
-    return null;
+    return lack;
   }
 }

@@ -34,7 +34,7 @@ final class Standby {
   private static final int CANDIDATES_MAX = 100;
 
   /** Identifies what a manifest says of a partition's committed offsets. */
-  private record Offsets(Cycle cycle, int lastPart) {}
+  private record Offsets(Cycle cycle, int lastPart, boolean lags) {}
 
   private final Restorer restorer;
   private final BackupFolder folder;
@@ -188,9 +188,9 @@ final class Standby {
     for (PartitionCopy copy : changed) {
       FlotillaException why = copy.failure;
       if (why == null) {
-        logs.put(copy.target, copy.saved.log());
+        logs.compute(copy.target, (id, before) -> copy.lags ? null : copy.saved.log());
       } else if (why.reason() == ErrorReason.ERROR_REASON_HISTORY_LOST
-          && point.group(copy.index.raftGroup()).getBehindSinceUnixMs() != 0) {
+          && (copy.lags || point.group(copy.index.raftGroup()).getBehindSinceUnixMs() != 0)) {
         copy.failure = null;
       }
     }
@@ -230,7 +230,7 @@ final class Standby {
     Map<PartitionCopy, Offsets> changed = new LinkedHashMap<>();
     for (PartitionCopy copy : Iterables.concat(topics)) {
       Cycle cycle = point.group(copy.index.raftGroup()).getManifest().getCycle();
-      Offsets now = new Offsets(cycle, copy.saved.offsetParts().length());
+      Offsets now = new Offsets(cycle, copy.saved.offsetParts().length(), copy.lags);
       if (!now.equals(offsets.get(copy.target))) {
         changed.put(copy, now);
       }

@@ -78,18 +78,30 @@ record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreC
             .filter(topic -> !job.getFollow() || image.topic(topic.getName()) == null)
             .toList();
     errors.putAll(target.createTopics(missing));
-    List<CreateTopic> shared = new ArrayList<>();
+    List<CreateTopic> reduced = new ArrayList<>();
     for (CreateTopic topic : missing) {
       FlotillaException why = errors.get(topic.getName());
       if (why != null
           && topic.getOwnRaftGroups()
           && why.reason() == ErrorReason.ERROR_REASON_PARTITION_LIMIT) {
-        shared.add(topic.toBuilder().clearOwnRaftGroups().build());
+        reduced.add(topic.toBuilder().clearOwnRaftGroups().build());
         errors.remove(topic.getName());
         warn("topic " + topic.getName() + " has no Raft groups of its own: the nodes are too few");
+      } else if (why != null
+          && why.reason() == ErrorReason.ERROR_REASON_NODE_UNREACHABLE
+          && job.getPartial()
+          && !job.getTopic().isEmpty()
+          && image.recoveries() > 0) {
+        // After a forced recovery, most nodes may stay away for long.
+        reduced.add(topic.toBuilder().setReplicationFactor(1).build());
+        errors.remove(topic.getName());
+        warn(
+            ("topic %s has one replica, because most nodes are down. When they are back: flotilla topic"
+                    + " alter %1$s --replicas %d")
+                .formatted(topic.getName(), topic.getReplicationFactor()));
       }
     }
-    errors.putAll(target.createTopics(shared));
+    errors.putAll(target.createTopics(reduced));
     for (Map.Entry<String, FlotillaException> first : errors.entrySet()) {
       String what = image.topic(first.getKey()) == null || !job.getFollow() ? "be created" : "grow";
       throw new FlotillaException(

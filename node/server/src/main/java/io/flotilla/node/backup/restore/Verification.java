@@ -58,6 +58,12 @@ public final class Verification {
 
   /** Blocks, and returns what a restore would lack, in words. */
   public List<String> run() {
+    String lost = saved.folder().damageOf(saved.name(), saved.point());
+    if (lost != null) {
+      problem(lost + ", so the catalog has only one copy");
+      damaged.accept(DamagedObject.newBuilder().setWhat(lost).build());
+    }
+    saved.readManifests(saved.catalog().getTopicsList(), context);
     List<PartitionCopy> all = new ArrayList<>();
     for (CatalogTopic topic : saved.catalog().getTopicsList()) {
       String lack = saved.lack(topic);
@@ -69,8 +75,13 @@ public final class Verification {
     copies = all;
     OffsetImport.damage(saved).forEach(this::problem);
     for (PointGroup group : saved.point().getGroupsList()) {
-      if (!saved.index(group.getRaftGroup()).damage().isEmpty()) {
-        damaged.accept(DamagedObject.newBuilder().setRaftGroup(group.getRaftGroup()).build());
+      List<String> parts = saved.index(group.getRaftGroup()).damage();
+      if (!parts.isEmpty()) {
+        damaged.accept(
+            DamagedObject.newBuilder()
+                .setRaftGroup(group.getRaftGroup())
+                .setWhat(parts.get(0))
+                .build());
       }
     }
     new EventImport(saved.folder(), context, this::count, this::problem, this::report).run(all);

@@ -41,7 +41,9 @@ public record Catalogs(StoredTopicSettings defaults, int batchBytesMax) {
         .forEach(
             topic ->
                 catalog.addTopics(
-                    saved(topic, image).setIncomplete(isIncomplete(topic, image, began))));
+                    saved(topic, image)
+                        .setIncomplete(isIncomplete(topic, image, began))
+                        .setClosed(began.isClosed(topic.topicId()))));
     TopicInfo hidden = image.hiddenTopic();
     if (hidden != null) {
       catalog.setCoordinators(saved(hidden, image));

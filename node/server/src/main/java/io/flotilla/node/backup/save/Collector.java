@@ -24,10 +24,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,10 +38,17 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It keeps the points of the window, and the last one before it. Cycles only rise from point to
  * point. So that oldest point alone tells what can go.
+ *
+ * @param doneNanos when each Raft group was done, so that a retry repeats only those that failed
  */
-public record Collector(SaveContext context, MetadataLeader leader, Executor readers) {
+public record Collector(
+    SaveContext context, MetadataLeader leader, Executor readers, Map<Long, Long> doneNanos) {
 
   static final int DELETED_A_CALL = 1_000;
+
+  public Collector(SaveContext context, MetadataLeader leader, Executor readers) {
+    this(context, leader, readers, new HashMap<>());
+  }
 
   /**
    * Runs once, and blocks. Throws with the reason if something had to stay.
@@ -125,6 +134,10 @@ public record Collector(SaveContext context, MetadataLeader leader, Executor rea
     context.folder().points(newest.number(), (point, modified) -> newestMs.addAndGet(modified) < 0);
     // A point before an old one is old, even if a clock that was ahead has named it.
     long lastOld = all.candidates().isEmpty() ? -1 : all.candidates().get(0).number();
+    // A new run uploads all again. Until it is whole, it must not displace the last one.
+    PointName whole = newest.whole() ? null : PointList.of(context.folder()).whole();
+    long lastKept =
+        (whole != null && whole.endedUnixMs() < context.run() ? whole : newest).number();
     AtomicReference<PointName> first = new AtomicReference<>(newest);
     context
         .folder()
@@ -132,7 +145,7 @@ public record Collector(SaveContext context, MetadataLeader leader, Executor rea
             0,
             (point, modified) -> {
               first.set(point);
-              return point.number() < newest.number()
+              return point.number() < lastKept
                   && point.number() <= lastOld
                   && modified < newestMs.get() - keepMs;
             });
@@ -164,6 +177,10 @@ public record Collector(SaveContext context, MetadataLeader leader, Executor rea
     FlotillaException fault = null;
     Set<Long> numbers = new TreeSet<>(folder.raftGroups());
     numbers.addAll(leader.image().groups().keySet()); // Their objects may all be lost.
+    long periodNanos =
+        TimeUnit.MILLISECONDS.toNanos(SaveLimits.periodMs(leader.image().backup().getKeepMs()));
+    doneNanos.values().removeIf(done -> context.time().nanos() - done >= periodNanos);
+    numbers.removeAll(doneNanos.keySet());
     for (long number : numbers) {
       MetadataImage image = leader.image();
       RaftGroupInfo group = image.group(number);
@@ -173,13 +190,14 @@ public record Collector(SaveContext context, MetadataLeader leader, Executor rea
         if (group != null && !image.backedUp(group).isEmpty()) {
           leader.collect(CollectGroup.newBuilder().setRun(context.run()).setOldest(saved).build());
         } else if (group != null || kept.containsKey(number)) {
-          new GroupCollector(folder, readers).delete(saved, Set.of());
+          new GroupCollector(folder, readers).delete(saved, LongStream.builder());
         } else if (number < oldest.getNextRaftGroup()) {
           deleteBelow(folder, ObjectNames.group(number), Long.MAX_VALUE, name -> true);
         } else if (number >= image.nextGroup() && image.backup().getAcceptedBelow() > 0) {
           // Only another copy had this Raft group.
           deleteBelow(folder, ObjectNames.group(number), oldestNumber, name -> true);
         }
+        doneNanos.put(number, context.time().nanos());
       } catch (FlotillaException why) {
         fault =
             new FlotillaException(why.reason(), "Raft group " + number + ": " + why.getMessage());
@@ -188,6 +206,7 @@ public record Collector(SaveContext context, MetadataLeader leader, Executor rea
     if (fault != null) {
       throw fault;
     }
+    doneNanos.clear();
   }
 
   /** Deletes catalogs, or objects of cycles, whose number is below a limit. Keeps other files. */

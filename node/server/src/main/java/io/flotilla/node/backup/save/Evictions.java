@@ -52,9 +52,6 @@ public final class Evictions {
   /** For each partition, the offset below which a point has all events. */
   private final ToLongFunction<PartitionId> publishedEnd;
 
-  /** Whether the bucket may lack listed segments, as after a forced recovery. */
-  volatile boolean doubted;
-
   private final AtomicInteger steps = new AtomicInteger();
   private volatile String problem = "";
 
@@ -79,11 +76,7 @@ public final class Evictions {
   /** Evicts some segments. Returns whether there may be more to do. */
   public boolean step() {
     try {
-      RaftGroupInfo group = log.image().group(raftGroup);
-      if (doubted && group != null) {
-        var unused = GroupCollector.findLost(context.folder(), group, log, lost);
-        doubted = false;
-      }
+
       findAgain();
       List<Due> due = due(topic -> true, publishedEnd);
       if (!due.isEmpty() && !log.image().backup().getForeignPoint().isEmpty()) {

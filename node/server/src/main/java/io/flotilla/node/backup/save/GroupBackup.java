@@ -18,17 +18,21 @@ import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.PointGroup;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +49,7 @@ public final class GroupBackup {
   private final SortedMap<PartitionId, PartitionBackup> partitions = new TreeMap<>();
   private final Rewrites rewrites;
   private final Evictions evictions;
+  private final BucketChecks checks;
 
   /** For each partition, the offset below which all events were uploaded or counted as missed. */
   private final Map<PartitionId, Long> accounted = new HashMap<>();
@@ -54,13 +59,17 @@ public final class GroupBackup {
 
   private @Nullable ManifestWriter manifests; // Null = the next round begins a cycle.
   private long round;
-  private int rounds;
+  private long turns;
+
+  /** This group in the newest point. */
+  private PointGroup newest = PointGroup.getDefaultInstance();
 
   public GroupBackup(SaveContext context, long raftGroup, LeaderLog log) {
     this.context = context;
     this.raftGroup = raftGroup;
     this.log = log;
     this.rewrites = new Rewrites(context, raftGroup, log, lost);
+    this.checks = new BucketChecks(context, raftGroup, log, lost);
     this.evictions =
         new Evictions(context, raftGroup, log, lost, id -> publishedEnds.getOrDefault(id, 0L));
   }
@@ -68,6 +77,11 @@ public final class GroupBackup {
   /** The segments that must be uploaded again. Any thread may use it. */
   public LostSegments lost() {
     return lost;
+  }
+
+  /** Looks for lost objects. Any thread may use it, also during a round. */
+  public BucketChecks checks() {
+    return checks;
   }
 
   /** Evicts what points have named. Any thread may use it, also during a round. */
@@ -93,8 +107,11 @@ public final class GroupBackup {
           MetadataImage image = log.image();
           List<PartitionId> ids = backedUp(image);
           RaftGroupInfo group = image.group(raftGroup);
-          if (rounds == 0 && group != null && group.recoveries() != published.getRecoveries()) {
-            evictions.doubted = true; // The collector may have deleted what an old replica lists.
+          newest = published;
+          if (manifests == null
+              && group != null
+              && group.recoveries() != published.getRecoveries()) {
+            lost.doubt(); // The collector may have deleted what an old replica lists.
           }
           ManifestWriter writer = continueCycle(step, published.getManifest(), ids, image);
           writer.begin();
@@ -123,7 +140,7 @@ public final class GroupBackup {
           number = Math.max(number, progress.getCycle().getNumber());
         } else if (progress.getRun() < context.run()
             && new LogReader(snapshot, id).state().getLocalStartOffset() > 0) {
-          evictions.doubted = true; // Nobody has looked after the folder since the last run.
+          lost.doubt(); // Nobody has looked after the folder since the last run.
         }
         PartitionBackup known = partitions.get(id);
         over |=
@@ -151,15 +168,15 @@ public final class GroupBackup {
     for (PartitionId id : ids) {
       PartitionBackup one =
           partitions.computeIfAbsent(
-              id, any -> new PartitionBackup(id, log, writer, context.limits()));
+              id, any -> new PartitionBackup(id, log, writer, context.uploads()));
       one.publishedEnd = publishedEnds.getOrDefault(id, 0L);
     }
     return new ArrayList<>(partitions.values());
   }
 
   /**
-   * Step 2. If the time runs out before all segments are uploaded, it writes no manifest, and the
-   * next round continues.
+   * Step 2. If the time runs out, the manifest has what was uploaded until then, and the next round
+   * continues.
    */
   public GroupSaved saveEvents(RoundStep step, BooleanSupplier inTime) {
     return report(
@@ -175,20 +192,25 @@ public final class GroupBackup {
           all.forEach(PartitionBackup::cut);
           saved.setMissedEvents(countMissed(all));
           saved.setWaitingBytes(all.stream().mapToLong(PartitionBackup::waitingBytes).sum());
-          addSegments(all, writer.cycle(), inTime);
-          for (PartitionBackup one : all) {
-            if (image.isHidden(one.id.topicId())) {
-              one.noteGroups();
-            }
-            one.addToManifest();
-          }
+          all.stream()
+              .filter(one -> image.isHidden(one.id.topicId()))
+              .forEach(PartitionBackup::noteGroups);
+          upload(all, writer, inTime);
           Manifest manifest = writer.finish();
           all.forEach(one -> accounted.merge(one.id, one.listedEnd(), Math::max));
+          checks.finished(manifest, step);
           RaftGroupInfo group = image.group(raftGroup);
           saved
               .getGroupBuilder()
               .setManifest(manifest)
               .setRecoveries(group == null ? 0 : group.recoveries());
+          all.stream()
+              .map(PartitionBackup::lag)
+              .filter(Objects::nonNull)
+              .forEach(saved.getGroupBuilder()::addLagging);
+          if (saved.getGroup().getLaggingCount() > 0) {
+            throw stillUploading();
+          }
         });
   }
 
@@ -230,18 +252,52 @@ public final class GroupBackup {
     return missed;
   }
 
-  private void addSegments(List<PartitionBackup> all, Cycle cycle, BooleanSupplier inTime) {
-    SegmentWriter segments = new SegmentWriter(context, raftGroup, cycle, this::commit);
-    List<PartitionBackup> turns = new ArrayList<>(all);
-    Collections.rotate(turns, rounds++); // A partition with a backlog must not always go first.
-    List<PartitionBackup> done =
-        turns.stream().filter(one -> one.addSegments(segments, inTime)).toList();
-    segments.finish();
-    done.forEach(PartitionBackup::segmentsAdded);
-    if (done.size() < all.size()) {
-      throw new FlotillaException(
-          ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE, "its events are still being uploaded");
+  /** Quiet partitions go first, and may send a little even if busy groups have used the time up. */
+  private void upload(List<PartitionBackup> all, ManifestWriter writer, BooleanSupplier inTime) {
+    SegmentWriter segments = new SegmentWriter(context, raftGroup, writer.cycle(), this::commit);
+    List<PartitionBackup> due = new ArrayList<>();
+    long allowance = context.uploads().segmentBytes() / 8;
+    long requestCost = allowance / 4;
+    all.sort(Comparator.comparingLong(PartitionBackup::waitingBytes));
+    for (PartitionBackup one : all) {
+      boolean requests = one.needsSegments() && one.lacksSegments();
+      allowance -= one.waitingBytes() + (requests ? requestCost : 0);
+      if (!one.needsSegments()) {
+        one.addToManifest(allowance >= 0 || one.waitingBytes() == 0 || inTime.getAsBoolean());
+      } else if (due.add(one) && requests && allowance >= 0) {
+        one.addSegment(segments);
+      }
     }
+    addSegments(due, segments, inTime);
+    if (writer.finished().getParts() == 0 && !due.stream().allMatch(one -> one.covers(newest))) {
+      throw stillUploading(); // The next point would have less than the last one.
+    }
+    due.forEach(one -> one.addToManifest(!one.lacksSegments()));
+  }
+
+  /** The partitions take turns, also from round to round. */
+  private void addSegments(
+      List<PartitionBackup> due, SegmentWriter segments, BooleanSupplier inTime) {
+    Deque<PartitionBackup> waiting =
+        due.stream()
+            .filter(PartitionBackup::lacksSegments)
+            .sorted(Comparator.comparingLong(one -> one.turn))
+            .collect(Collectors.toCollection(ArrayDeque::new));
+    while (!waiting.isEmpty() && inTime.getAsBoolean()) {
+      PartitionBackup next = waiting.remove();
+      next.turn = ++turns;
+      next.addSegment(segments);
+      if (next.lacksSegments()) {
+        waiting.add(next);
+      }
+    }
+    segments.finish();
+    due.forEach(PartitionBackup::segmentsAdded);
+  }
+
+  private static FlotillaException stillUploading() {
+    return new FlotillaException(
+        ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE, "its events are still being uploaded");
   }
 
   /** Replaces one segment, if one should be. Returns whether there may be more to do. */
@@ -282,9 +338,9 @@ public final class GroupBackup {
     } catch (FlotillaException why) {
       saved.setError(why.reason()).setMessage(String.valueOf(why.getMessage()));
     }
+    checks.report(saved);
     return saved
-        .setEvictionProblem(evictions.problem())
-        .addAllLostSegments(lost.describe(raftGroup, context.folder(), log.image()))
+        .setEvictionProblem(evictions.problem().isEmpty() ? checks.problem() : evictions.problem())
         .build();
   }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.node.backup.save;
 
+import com.google.common.hash.Hashing;
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.ManifestIndex;
 import io.flotilla.node.backup.format.ObjectNames;
@@ -11,16 +12,16 @@ import io.flotilla.node.store.Snapshot;
 import io.flotilla.proto.state.v1.PointGroup;
 import io.flotilla.proto.state.v1.Segment;
 import io.flotilla.proto.types.v1.ErrorReason;
-import java.util.HashSet;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.stream.LongStream;
 
 /**
- * Deletes the old objects of one Raft group, and looks for lost ones. It holds the names of the
- * group's segments in memory. Blocks. It needs no lock: a new segment belongs to the newest cycle,
- * which it never touches.
+ * Deletes the old objects of one Raft group, and looks for lost ones. It takes about 200 bytes of
+ * heap for each segment. Blocks. It needs no lock: a new segment belongs to the newest cycle, which
+ * it never touches.
  */
 public record GroupCollector(BackupFolder folder, Executor readers) {
 
@@ -29,43 +30,25 @@ public record GroupCollector(BackupFolder folder, Executor readers) {
    *
    * @param oldest the group in the oldest kept point
    */
-  public void run(PointGroup oldest, LeaderLog log, LostSegments lost) {
+  public void run(PointGroup oldest, LeaderLog log, BucketChecks checks) {
     log.commit(List.of());
     RaftGroupInfo group = log.image().group(oldest.getRaftGroup());
     if (group == null) {
       return;
     }
-    Set<String> listed = findLost(folder, group, log, lost);
+    checks.lookForAll();
+    LongStream.Builder listed = LongStream.builder();
+    visit(group, log, (id, one) -> listed.add(hash(ObjectNames.segment(group.group(), id, one))));
+    log.commit(List.of()); // The rows were those of the leader, and not of a replica that left.
     // After a forced recovery, later points may list segments that the oldest one had dropped.
     if (group.recoveries() == oldest.getRecoveries()) {
       delete(oldest, listed);
     }
   }
 
-  /** Reports the segments that the log lists and the bucket lacks. Returns the names of all. */
-  public static Set<String> findLost(
-      BackupFolder folder, RaftGroupInfo group, LeaderLog log, LostSegments lost) {
-    Set<String> listed = new HashSet<>();
-    visit(group, log, (id, one) -> listed.add(ObjectNames.segment(group.group(), id, one)));
-    log.commit(List.of()); // The rows were those of the leader, and not of a replica that left.
-    Set<String> missing = new HashSet<>(listed);
-    if (!missing.isEmpty()) {
-      folder.list(
-          ObjectNames.group(group.group()),
-          one -> !missing.remove(one.name()) || !missing.isEmpty());
-    }
-    if (!missing.isEmpty()) {
-      lost.addManifest(); // Whatever deleted the segments may have deleted more.
-      visit(
-          group,
-          log,
-          (id, one) -> {
-            if (missing.contains(ObjectNames.segment(group.group(), id, one))) {
-              lost.add(id, one);
-            }
-          });
-    }
-    return listed;
+  /** Millions of names would fill the heap. A collision only keeps an object for longer. */
+  private static long hash(String name) {
+    return Hashing.farmHashFingerprint64().hashUnencodedChars(name).asLong();
   }
 
   private static void visit(
@@ -87,9 +70,9 @@ public record GroupCollector(BackupFolder folder, Executor readers) {
   /**
    * Deletes the cycles before that of the oldest kept point. Keeps their segments that it lists.
    *
-   * @param listed further segments to keep
+   * @param needed the hashes of further segments to keep
    */
-  void delete(PointGroup oldest, Set<String> listed) {
+  void delete(PointGroup oldest, LongStream.Builder needed) {
     if (!oldest.hasManifest()) {
       return;
     }
@@ -99,13 +82,20 @@ public record GroupCollector(BackupFolder folder, Executor readers) {
     if (!index.damage().isEmpty()) {
       throw new FlotillaException(ErrorReason.ERROR_REASON_BACKUP_DAMAGED, index.damage().get(0));
     }
-    Set<String> needed = new HashSet<>(listed);
+
     index
         .partitions()
         .forEach(
             (id, saved) ->
-                saved.segments().forEach(one -> needed.add(ObjectNames.segment(number, id, one))));
+                saved
+                    .segments()
+                    .forEach(one -> needed.add(hash(ObjectNames.segment(number, id, one)))));
+    long[] kept = needed.build().sorted().toArray();
     long cycle = oldest.getManifest().getCycle().getNumber();
-    Collector.deleteBelow(folder, ObjectNames.group(number), cycle, name -> !needed.contains(name));
+    Collector.deleteBelow(
+        folder,
+        ObjectNames.group(number),
+        cycle,
+        name -> Arrays.binarySearch(kept, hash(name)) < 0);
   }
 }

@@ -1,16 +1,17 @@
 package io.flotilla.node.backup.save;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.ObjectNames;
-import io.flotilla.node.backup.format.SegmentFile;
-import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.Segment;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The listed segments of a Raft group that were found missing or damaged. Its leader uploads them
@@ -21,27 +22,60 @@ public final class LostSegments {
   /** More are found again by the next check. */
   private static final int COUNT_MAX = 100_000;
 
-  private static final int DESCRIBED_MAX = 10;
-
   /** A segment of a partition. */
-  record Lost(PartitionId partition, Segment segment) {}
+  record Lost(PartitionId partition, Segment segment) {
+    String name(long raftGroup) {
+      return ObjectNames.segment(raftGroup, partition, segment);
+    }
+
+    /** Whether its log still lists it. */
+    boolean isListed(LogReader log) {
+      Segment now = log.segments().at(segment.getEndOffset() - 1);
+      return now != null && now.getRandom() == segment.getRandom();
+    }
+  }
 
   @GuardedBy("this")
   private final Map<Long, Lost> byRandom = new LinkedHashMap<>();
 
+  @GuardedBy("this")
+  private boolean overflowed;
+
   private final AtomicBoolean manifest = new AtomicBoolean();
 
-  /** Reports a segment. */
+  /** How often the bucket was doubted since all segments were last looked for. */
+  final AtomicInteger doubts = new AtomicInteger();
+
+  // What was found since the last report. It may be replaced already.
+  final AtomicReference<@Nullable Lost> newSegment = new AtomicReference<>();
+  final AtomicReference<String> newManifest = new AtomicReference<>("");
+
+  /** Reports a segment. Whatever has deleted it may have deleted more. */
   public synchronized void add(PartitionId partition, Segment segment) {
-    if (byRandom.size() < COUNT_MAX) {
-      byRandom.put(
-          segment.getRandom(), new Lost(partition, segment.toBuilder().clearBlocks().build()));
+    Lost one = new Lost(partition, segment.toBuilder().clearBlocks().build());
+    if (byRandom.size() >= COUNT_MAX) {
+      overflowed = true;
+    } else if (byRandom.putIfAbsent(segment.getRandom(), one) == null) {
+      newSegment.set(one);
+      doubt();
     }
   }
 
-  /** Reports that a manifest is damaged. The next round then begins a cycle. */
-  public void addManifest() {
+  /** Reports what is wrong with a part of a manifest. The next round then begins a cycle. */
+  public void addManifest(String what) {
+    newManifest.set(what);
     manifest.set(true);
+    doubt();
+  }
+
+  /** Says that the bucket may lack listed segments, as after a forced recovery. */
+  void doubt() {
+    doubts.incrementAndGet();
+  }
+
+  /** Whether a manifest is known to be damaged, or segments have yet to be looked for. */
+  synchronized boolean isDoubted() {
+    return manifest.get() || doubts.get() > 0 || overflowed;
   }
 
   boolean takeManifestFlag() {
@@ -65,19 +99,9 @@ public final class LostSegments {
 
   synchronized void remove(Segment segment) {
     byRandom.remove(segment.getRandom());
-  }
-
-  synchronized List<String> describe(long raftGroup, BackupFolder folder, MetadataImage image) {
-    return byRandom.values().stream()
-        .limit(DESCRIBED_MAX)
-        .map(
-            one ->
-                "%s, with %s of %s"
-                    .formatted(
-                        folder.url(ObjectNames.segment(raftGroup, one.partition, one.segment)),
-                        SegmentFile.offsets(
-                            one.segment.getFirstOffset(), one.segment.getEndOffset()),
-                        image.nameOf(one.partition)))
-        .toList();
+    if (overflowed && byRandom.size() < COUNT_MAX / 2) {
+      overflowed = false;
+      doubt();
+    }
   }
 }

@@ -24,12 +24,13 @@ final class ManifestWriter {
 
   private final SaveContext context;
   private final long raftGroup;
-  private final long beganNanos;
+
   private final int partsMax;
   private final List<Future<Void>> uploads = new ArrayList<>();
   private final List<Runnable> whenFinished = new ArrayList<>();
   private final ManifestPart.Builder part = ManifestPart.newBuilder();
   private Manifest finished;
+  private long beganNanos;
   private int nextPart;
   private int partBytes;
   private int partBytesMax;
@@ -38,7 +39,7 @@ final class ManifestWriter {
   ManifestWriter(SaveContext context, long raftGroup, Cycle cycle) {
     this.context = context;
     this.raftGroup = raftGroup;
-    this.beganNanos = context.time().nanos();
+
     this.finished = Manifest.newBuilder().setCycle(cycle).build();
     // The cycles of busy Raft groups should not all end in the same round.
     int parts = context.limits().cycleParts();
@@ -75,7 +76,7 @@ final class ManifestWriter {
     ManifestEntry added = entry.setPartitionId(partition.toLong()).build();
     part.addEntries(added);
     partBytes += added.getSerializedSize();
-    uploadAbove(context.limits().dueBytes());
+    uploadAbove(context.uploads().segmentBytes() / 2);
   }
 
   /** Starts to upload the entries so far, if they have at least this size. */
@@ -86,12 +87,24 @@ final class ManifestWriter {
           context.uploads().await(earlier, context.folder()); // Stops at the first fault.
         }
       }
+      uploadCopy();
       ByteString content = part.build().toByteString();
       part.clear();
       partBytes = 0;
       partBytesMax = Math.max(partBytesMax, content.size());
       String name = ObjectNames.part(raftGroup, cycle(), nextPart++);
       uploads.add(context.uploads().start(context.folder(), name, content));
+    }
+  }
+
+  /** The loss of a part must not hide the segments that it lists, or all unchanged partitions. */
+  private void uploadCopy() {
+    List<ManifestEntry> entries = part.getEntriesList();
+    if (finished.getParts() == 0 || entries.stream().anyMatch(ManifestEntry::hasSegment)) {
+      ManifestPart.Builder copy = ManifestPart.newBuilder();
+      entries.stream().filter(one -> !one.hasTail()).forEach(copy::addEntries);
+      String name = ObjectNames.partCopy(raftGroup, cycle(), nextPart);
+      uploads.add(context.uploads().start(context.folder(), name, copy.build().toByteString()));
     }
   }
 
@@ -105,6 +118,7 @@ final class ManifestWriter {
     uploadAbove(0);
     uploads.forEach(upload -> context.uploads().await(upload, context.folder()));
     if (!uploads.isEmpty()) {
+      beganNanos = finished.getParts() == 0 ? context.time().nanos() : beganNanos;
       Manifest.Builder next = finished.toBuilder();
       IntStream.range(finished.getParts(), abandonedBelow).forEach(next::addAbandonedParts);
       finished = next.setParts(nextPart).setPartBytesMax(partBytesMax).build();

@@ -18,8 +18,10 @@ import io.flotilla.node.store.Snapshot;
 import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.ImportBatches;
 import io.flotilla.proto.state.v1.ImportWork;
+import io.flotilla.proto.state.v1.LaggingPartition;
 import io.flotilla.proto.state.v1.ManifestEntry;
 import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.PointGroup;
 import io.flotilla.proto.state.v1.SavedLog;
 import io.flotilla.proto.state.v1.SavedOffset;
 import io.flotilla.proto.state.v1.ScheduleMark;
@@ -28,7 +30,6 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
 import java.util.function.BiFunction;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,7 @@ final class PartitionBackup {
   private final LeaderLog log;
   private final ManifestWriter manifests;
   private final SaveLimits limits;
+  private final Uploads uploads;
 
   /** Whether the cycle has begun in the partition's log. */
   boolean begun;
@@ -52,11 +54,21 @@ final class PartitionBackup {
   /** The log's end in the last manifest that a point is known to name. */
   long publishedEnd;
 
+  /** When it last got a segment, counted by its group; 0 = not in this cycle. */
+  long turn;
+
   // The state at the start of step 2. The round backs up all events below its end.
   private PartitionState cut = PartitionState.getDefaultInstance();
   // The log's appended bytes when segments last had all of it; -1 = not in this cycle.
   private long savedBytes = -1;
+  // The end of the segments that were begun, and the bytes of those that this cycle has added.
+  private long segmentsEnd;
+  private long begunBytes;
+  private long addedBytes;
+
   // What the finished manifests have said.
+  private long listedBytes;
+  private @Nullable LaggingPartition lag;
   private @Nullable SavedLog listed;
   private @Nullable HashCode listedOffsets;
   private @Nullable HashCode listedGroups;
@@ -65,11 +77,12 @@ final class PartitionBackup {
   private long replacedBelow;
   private long addedFrom;
 
-  PartitionBackup(PartitionId id, LeaderLog log, ManifestWriter manifests, SaveLimits limits) {
+  PartitionBackup(PartitionId id, LeaderLog log, ManifestWriter manifests, Uploads uploads) {
     this.id = id;
     this.log = log;
     this.manifests = manifests;
-    this.limits = limits;
+    this.limits = uploads.limits();
+    this.uploads = uploads;
   }
 
   /** Reads from one snapshot. Fails if another leader has begun a cycle, or the rows are gone. */
@@ -164,44 +177,61 @@ final class PartitionBackup {
   /** Step 2 begins: sets the end up to which this round backs up. */
   void cut() {
     cut = read((reader, state) -> state);
+    segmentsEnd = cut.getBackup().getSavedOffset();
+    begunBytes = 0;
   }
 
-  /** The approximate bytes that no segment had when the step began. */
+  /** The approximate bytes that this round should upload. */
   long waitingBytes() {
-    return Math.max(0, cut.getStoredBytes() - cut.getBackup().getSegmentBytes());
+    return needsSegments()
+        ? Math.max(0, cut.getStoredBytes() - cut.getBackup().getSegmentBytes())
+        : cut.getAppendedBytes() - listedBytes;
   }
 
-  /**
-   * Uploads segments up to the cut, if enough waits or the cycle is new.
-   *
-   * @return false if the time ran out before that
-   */
-  boolean addSegments(SegmentWriter segments, BooleanSupplier inTime) {
-    if (savedBytes >= 0 && cut.getAppendedBytes() - savedBytes < limits.dueBytes()) {
-      return true;
-    }
-    long end = cut.getNextOffset();
-    long next = cut.getBackup().getSavedOffset();
-    for (boolean first = true; Math.max(next, cut.getLogStartOffset()) < end; first = false) {
-      if (!inTime.getAsBoolean()) {
-        return false;
-      }
-      next = addSegment(segments, next, first);
-    }
-    return true;
+  /** Whether its new batches go into segments. Those in a manifest are uploaded again later. */
+  boolean needsSegments() {
+    return savedBytes < 0
+        || lag != null
+        || cut.getAppendedBytes() - savedBytes >= limits.dueBytes()
+        || cut.getAppendedBytes() - listedBytes >= limits.blockBytes();
   }
 
-  /** All segments up to the cut are committed. */
+  /** Whether the segments that were begun end before the cut. */
+  boolean lacksSegments() {
+    return Math.max(segmentsEnd, cut.getLogStartOffset()) < cut.getNextOffset();
+  }
+
+  /** The segments that were begun are committed. */
   void segmentsAdded() {
-    if (savedBytes < 0 || cut.getAppendedBytes() - savedBytes >= limits.dueBytes()) {
+    addedBytes += begunBytes;
+    if (!lacksSegments()) {
       savedBytes = cut.getAppendedBytes();
+      listedBytes = savedBytes;
     }
+  }
+
+  /** Whether segments have the batches that were in the newest point's manifest. */
+  boolean covers(PointGroup published) {
+    return savedBytes >= 0
+        || addedBytes >= limits.dueBytes()
+        || published.getManifest().getParts() == 0
+        || published.getLaggingList().stream()
+            .anyMatch(
+                one -> one.getPartitionId() == id.toLong() && one.getEndOffset() <= segmentsEnd);
+  }
+
+  /** What the last finished manifest lacks; null if it has all up to its cut. */
+  @Nullable LaggingPartition lag() {
+    return lag;
   }
 
   /** A segment, and the state of the log from which it was read. */
   record Read(SegmentFile file, PartitionState state) {}
 
-  private long addSegment(SegmentWriter segments, long next, boolean first) {
+  /** Starts to upload the next segment. */
+  void addSegment(SegmentWriter segments) {
+    long next = segmentsEnd;
+    boolean first = next == cut.getBackup().getSavedOffset();
     Read read =
         read(
             (reader, state) -> {
@@ -210,14 +240,17 @@ final class PartitionBackup {
               long from = last != null && mayExtend(last, state) ? last.getFirstOffset() : next;
               SegmentFile file = new SegmentFile(Math.max(from, start), limits.blockBytes());
               file.addFrom(reader, next, Long.MAX_VALUE);
-              file.addFrom(reader, cut.getNextOffset(), limits.segmentBytes());
+              long repeated = file.bytes();
+              file.addFrom(
+                  reader, cut.getNextOffset(), Math.max(repeated + 1, uploads.segmentBytes()));
+              begunBytes += file.bytes() - repeated;
               return new Read(file, state);
             });
     if (read.state().getLogStartOffset() < cut.getNextOffset()) {
       addedFrom = Math.min(addedFrom, read.file().describe().getFirstOffset());
       segments.add(id, read.file(), read.state());
     }
-    return read.file().end();
+    segmentsEnd = read.file().end();
   }
 
   /** An eviction may come at any time, and the log would then reject the longer segment. */
@@ -225,7 +258,7 @@ final class PartitionBackup {
     TopicInfo topic = log.image().topic(id.topicId());
     return (topic == null || !topic.evicts())
         && last.getEndOffset() > state.getLocalStartOffset()
-        && last.getBytes() < limits.blockBytes()
+        && last.getBytes() < uploads.segmentBytes() / 8
         && last.getRemovedEvents() == state.getCompaction().getRemovedEvents();
   }
 
@@ -238,8 +271,11 @@ final class PartitionBackup {
    * Adds the new segments to the manifest, then the scheduled events, the batches after the
    * segments, and the log's bounds. The scheduled events are those of the log's end, so that none
    * is both published and waiting, or neither.
+   *
+   * @param whole false if there is no time for batches. The log then ends with those that the
+   *     bucket has, which may be before committed offsets and published scheduled events
    */
-  void addToManifest() {
+  void addToManifest(boolean whole) {
     listSegments(0, Math.min(replacedBelow, addedFrom));
     listSegments(addedFrom, Long.MAX_VALUE);
     long next = listed == null ? 0 : listed.getEndOffset();
@@ -258,13 +294,23 @@ final class PartitionBackup {
       }
       long from = next;
       ManifestEntry.Builder entry =
-          read((reader, state) -> tailOrBounds(reader, state, from, least));
+          read(
+              (reader, state) ->
+                  whole
+                      ? tailOrBounds(reader, state, from, least)
+                      : savedBounds(reader, state, from, least));
       if (entry.hasTail()) {
         next = entry.getTail().getEndOffset();
         manifests.add(id, entry);
       } else if (entry.hasLog()) {
         addBounds(entry.getLog());
-        manifests.whenFinished(() -> listedSchedule = sofar);
+        LaggingPartition lacking = whole ? null : lagFrom(entry.getLog().getEndOffset());
+        manifests.whenFinished(
+            () -> {
+              listedSchedule = sofar;
+              listedBytes = cut.getAppendedBytes();
+              lag = lacking;
+            });
         return;
       } else {
         schedule = new ScheduleListing(sofar.number(), sofar.since(), null);
@@ -313,6 +359,34 @@ final class PartitionBackup {
     if (end > least.getNextOffset() && !mark.equals(state.getSchedule().getMark())) {
       return ManifestEntry.newBuilder();
     }
+    return bounds(reader, state, start, end, mark);
+  }
+
+  /** The bounds of what the bucket has. If retention has overtaken that, the log is empty. */
+  private ManifestEntry.Builder savedBounds(
+      LogReader reader, PartitionState state, long next, PartitionState least) {
+    long end = Math.max(Math.max(next, state.getBackup().getSavedOffset()), reader.firstKept());
+    long start = Math.min(state.getLogStartOffset(), end);
+    ManifestEntry.Builder entry = bounds(reader, state, start, end, least.getSchedule().getMark());
+    entry.getLogBuilder().setStoredBytes(state.getBackup().getSegmentBytes());
+    return entry;
+  }
+
+  private LaggingPartition lagFrom(long end) {
+    List<StoredBatch> first =
+        read(
+            (reader, state) ->
+                reader.read(Math.max(end, state.getLogStartOffset()), state.getNextOffset(), 1));
+    return LaggingPartition.newBuilder()
+        .setPartitionId(id.toLong())
+        .setEndOffset(end)
+        .setSinceUnixMs(
+            first.isEmpty() ? cut.getLastAppendTimeUnixMs() : first.get(0).getAppendTimeUnixMs())
+        .build();
+  }
+
+  private ManifestEntry.Builder bounds(
+      LogReader reader, PartitionState state, long start, long end, ScheduleMark mark) {
     SavedLog.Builder bounds = SavedLog.newBuilder();
     return ManifestEntry.newBuilder()
         .setLog(

@@ -11,12 +11,12 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.Segment;
 import io.flotilla.proto.types.v1.StoredBatch;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -41,12 +41,13 @@ final class Rewrites {
   private final LostSegments lost;
 
   /** Segments that should go. */
-  private final Deque<LostSegments.Lost> unwanted = new ArrayDeque<>();
+  private final Set<LostSegments.Lost> unwanted = new LinkedHashSet<>();
 
   /** When all segments of a partition were last looked at, by the monotonic clock. */
   private final Map<PartitionId, Long> scannedNanos = new HashMap<>();
 
   private long checkedNanos;
+  private long retryNanos;
 
   Rewrites(SaveContext context, long raftGroup, LeaderLog log, LostSegments lost) {
     this.raftGroup = raftGroup;
@@ -54,6 +55,7 @@ final class Rewrites {
     this.log = log;
     this.lost = lost;
     this.checkedNanos = context.time().nanos();
+    this.retryNanos = checkedNanos;
   }
 
   /** Uploads one segment at most. Returns whether there is more to do. */
@@ -62,34 +64,42 @@ final class Rewrites {
       unwanted.addAll(lost.all());
       check(partitions);
     }
-    LostSegments.Lost next = unwanted.peek();
-    if (next == null) {
+    long beganNanos = context.time().nanos();
+    if (unwanted.isEmpty() || beganNanos - retryNanos < 0) {
       return false;
     }
-    PartitionBackup partition = partitions.get(next.partition());
+    LostSegments.Lost next = unwanted.iterator().next();
+    try {
+      return replace(next, partitions.get(next.partition()), segments);
+    } catch (FlotillaException why) { // It goes last, so that it holds up no other.
+      unwanted.addAll(lost.all());
+      unwanted.remove(next);
+      unwanted.add(next);
+      // Uploads that time out must leave most of the line to the rounds.
+      retryNanos = beganNanos + 5 * (context.time().nanos() - beganNanos);
+      throw why;
+    }
+  }
+
+  private boolean replace(
+      LostSegments.Lost next, @Nullable PartitionBackup partition, SegmentWriter segments) {
     if (partition != null && !partition.begun) {
       return false;
     }
-    boolean gone =
-        partition == null || !partition.read((reader, state) -> isListed(reader, next.segment()));
+    boolean gone = partition == null || !partition.read((reader, state) -> next.isListed(reader));
     if (gone) {
       lost.remove(next.segment());
     } else if (requireNonNull(partition)
         .read((reader, state) -> EvictedPart.contains(state, next.segment().getEndOffset() - 1))) {
-      unwanted.remove(); // After a fault, the next scan finds it again.
+      unwanted.remove(next);
       shortenEvicted(next.segment(), partition, segments);
       return !unwanted.isEmpty();
     } else if (replaceTowards(next.segment(), requireNonNull(partition), segments)) {
       return true;
     }
     log.holdCompaction(next.partition(), false);
-    unwanted.remove();
+    unwanted.remove(next);
     return !unwanted.isEmpty();
-  }
-
-  private static boolean isListed(LogReader reader, Segment segment) {
-    Segment now = reader.segments().at(segment.getEndOffset() - 1);
-    return now != null && now.getRandom() == segment.getRandom();
   }
 
   private long elapsedMs(long sinceNanos) {
@@ -105,7 +115,8 @@ final class Rewrites {
     checkedNanos = context.time().nanos();
     scannedNanos.keySet().retainAll(partitions.keySet());
     for (PartitionBackup one : partitions.values()) {
-      if (one.publishedEnd > 0) {
+      // Otherwise values could leave the backup before it has those that replace them.
+      if (one.publishedEnd > 0 && one.lag() == null) {
         Long scanned = scannedNanos.get(one.id);
         boolean scan = scanned == null || elapsedMs(scanned) >= periodMs / 4;
         scannedNanos.put(one.id, scanned == null || scan ? checkedNanos : scanned);
@@ -238,7 +249,7 @@ final class Rewrites {
     long from = old.isEmpty() ? start : Math.max(start, old.get(0).getFirstOffset());
     SegmentFile file = new SegmentFile(from, context.limits().blockBytes());
     for (Segment one : old) {
-      if (file.bytes() >= context.limits().dueBytes()
+      if (file.bytes() >= context.uploads().segmentBytes() / 2
           || (stale && one.getEndOffset() > publishedEnd)) {
         break;
       }

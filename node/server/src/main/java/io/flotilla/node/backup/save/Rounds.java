@@ -7,12 +7,12 @@ import io.flotilla.node.backup.format.PointName;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.GroupSaved;
 import io.flotilla.proto.internal.v1.RoundStep;
 import io.flotilla.proto.state.v1.AlterBackup;
 import io.flotilla.proto.state.v1.Catalog;
 import io.flotilla.proto.state.v1.CatalogId;
-import io.flotilla.proto.state.v1.CatalogTopic;
 import io.flotilla.proto.state.v1.Cycle;
 import io.flotilla.proto.state.v1.Manifest;
 import io.flotilla.proto.state.v1.Point;
@@ -20,13 +20,15 @@ import io.flotilla.proto.state.v1.PointGroup;
 import io.flotilla.proto.state.v1.PointWriter;
 import io.flotilla.proto.state.v1.PointWriters;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,8 +44,8 @@ public final class Rounds {
    *
    * @param point the newest point; null if there is none
    * @param content that point
-   * @param topicIds its complete topics
-   * @param current the Raft groups of which it has all that was acknowledged before the round
+   * @param topicIds its topics, except those that are incomplete, lag, or need a lost object
+   * @param current the Raft groups whose manifests are of this round
    * @param results those of the Raft groups that were asked
    * @param problem why no point was written; null if one was, or none was needed
    * @param whole whether the point has all that was acknowledged before the round
@@ -56,7 +58,17 @@ public final class Rounds {
       Set<Long> current,
       List<GroupSaved> results,
       @Nullable FlotillaException problem,
-      boolean whole) {}
+      boolean whole) {
+    /** Whether it is whole, and no object of it is known or suspected to be lost. */
+    public boolean restorable() {
+      return whole && results.stream().allMatch(one -> one.getDamagedTopicIdsCount() == 0);
+    }
+  }
+
+  /** The bucket is checked after this many intervals, and at least every three minutes. */
+  private static final int CHECK_INTERVALS = 18;
+
+  private static final long CHECK_MS_MAX = 180_000;
 
   private final SaveContext context;
   private final MetadataLeader leader;
@@ -66,6 +78,16 @@ public final class Rounds {
   /** When each Raft group's manifest was last current. */
   private final Map<Long, Long> currentUnixMs = new HashMap<>();
 
+  /** Whether the newest point or its catalog must be replaced. */
+  private boolean pointLost;
+
+  /** A loss that the metadata does not know yet, and one that is not repaired; empty = none. */
+  private String newLoss = "";
+
+  private String openLoss = "";
+
+  private long checkNanos;
+  private long checkedLossMs;
   private boolean opened;
   private long nextNumber;
   private @Nullable PointName newest;
@@ -78,6 +100,7 @@ public final class Rounds {
     this.leader = leader;
     this.catalogs = catalogs;
     this.writer = context.random().getAsLong();
+    this.checkNanos = context.time().nanos();
   }
 
   /** The oldest point, as far as it is known. Any thread may call it. */
@@ -94,8 +117,9 @@ public final class Rounds {
    * Runs a round.
    *
    * @param always write a point even if nothing has changed
+   * @param topicIds look for the objects of these topics in the bucket
    */
-  public Result run(boolean always) {
+  public Result run(boolean always, Set<Integer> topicIds) {
     long began = context.time().unixMs();
     Map<Long, GroupSaved> results = new TreeMap<>();
     Map<Long, PointGroup> groups = new TreeMap<>();
@@ -104,10 +128,19 @@ public final class Rounds {
       if (!opened) {
         open();
       }
+      RoundStep.Builder step = RoundStep.newBuilder().addAllCheckedTopicIds(topicIds);
+      if (always
+          || !topicIds.isEmpty()
+          || leader.image().backup().getLossUnixMs() != checkedLossMs
+          || context.time().nanos() - checkNanos >= 0) {
+        checkFolder();
+        step.setCheck(true);
+      }
       MetadataImage before = leader.image();
-      MetadataImage asked = ask(before, results);
+      MetadataImage asked = ask(step, before, results);
+      recordLoss(results.values());
       asked.groups().values().forEach(one -> groups.put(one.group(), entry(one, asked, results)));
-      if (always || hasChanged(groups, before)) {
+      if (always || pointLost || hasChanged(groups, before)) {
         write(began, before, groups, asked.nextGroup());
       }
     } catch (FlotillaException why) {
@@ -115,7 +148,9 @@ public final class Rounds {
     }
     Set<Long> current = new HashSet<>();
     for (PointGroup saved : point.getGroupsList()) {
-      if (saved.getBehindSinceUnixMs() == 0 && saved.equals(groups.get(saved.getRaftGroup()))) {
+      if (!pointLost
+          && saved.getBehindSinceUnixMs() == 0
+          && saved.equals(groups.get(saved.getRaftGroup()))) {
         current.add(saved.getRaftGroup());
         currentUnixMs.put(saved.getRaftGroup(), began);
       }
@@ -124,14 +159,74 @@ public final class Rounds {
         began,
         newest,
         point,
-        catalog.getTopicsList().stream()
-            .filter(one -> !one.getIncomplete())
-            .map(CatalogTopic::getTopicId)
-            .collect(Collectors.toSet()),
+        completeTopics(results.values()),
         current,
         List.copyOf(results.values()),
         problem,
-        problem == null && current.size() == groups.size());
+        problem == null && current.size() == groups.size() && isWhole(groups));
+  }
+
+  private Set<Long> completeTopics(Collection<GroupSaved> results) {
+    Set<Long> ids = new HashSet<>();
+    catalog.getTopicsList().stream()
+        .filter(one -> !one.getIncomplete())
+        .forEach(one -> ids.add(one.getTopicId()));
+    for (GroupSaved one : results) {
+      one.getDamagedTopicIdsList().forEach(id -> ids.remove((long) id));
+      one.getGroup()
+          .getLaggingList()
+          .forEach(lag -> ids.remove((long) PartitionId.of(lag.getPartitionId()).topicId()));
+    }
+    return ids;
+  }
+
+  private static boolean isWhole(Map<Long, PointGroup> groups) {
+    return groups.values().stream()
+        .allMatch(one -> one.getBehindSinceUnixMs() == 0 && one.getLaggingCount() == 0);
+  }
+
+  /** Reads the marker, the newest point and its catalog. An emptied folder begins a new run. */
+  private void checkFolder() {
+    checkNanos = context.time().nanos(); // After a fault, the next round checks again.
+    checkedLossMs = leader.image().backup().getLossUnixMs();
+    BackupFolder folder = context.folder();
+    if (!folder.hasMarker()) {
+      folder.requireMounted();
+      PointName first = oldest;
+      boolean emptied =
+          newest == null || first == null || folder.damageOf(ObjectNames.point(first)) != null;
+      folder.create();
+      newLoss =
+          emptied
+              ? folder.url("") + " was emptied"
+              : folder.url(ObjectNames.MARKER) + " is missing";
+      if (emptied) {
+        leader.commit(change().setRestartAfterLoss(newLoss).build());
+        throw FlotillaException.notLeader(newLoss + ", so everything is uploaded again", null);
+      }
+    }
+    String damage = newest == null ? null : folder.damageOf(newest, point);
+    if (damage != null && !pointLost) {
+      pointLost = true;
+      newLoss = damage;
+    }
+    long intervalMs = leader.image().backup().getIntervalMs();
+    checkNanos +=
+        TimeUnit.MILLISECONDS.toNanos(Math.min(CHECK_MS_MAX, CHECK_INTERVALS * intervalMs));
+  }
+
+  /** Records a loss when it is found, and when it is repaired: the points until then lack it. */
+  private void recordLoss(Collection<GroupSaved> results) {
+    String open =
+        results.stream().flatMap(one -> one.getLostSegmentsList().stream()).findFirst().orElse("");
+    if (newLoss.isEmpty() && open.isEmpty() != openLoss.isEmpty()) {
+      newLoss = open + openLoss;
+    }
+    openLoss = open;
+    if (!newLoss.isEmpty()) {
+      leader.commit(change().setLoss(newLoss).build());
+      newLoss = "";
+    }
   }
 
   /** Continues after the points that exist, also after those of a copy of this cluster. */
@@ -177,6 +272,8 @@ public final class Rounds {
       if (!BackupFolder.isDamage(why)) {
         throw why;
       }
+      newLoss = leader.image().backup().getLoss().isEmpty() ? String.valueOf(why.getMessage()) : "";
+      pointLost = true;
       return false;
     }
   }
@@ -186,24 +283,26 @@ public final class Rounds {
   }
 
   /** Runs both steps. Returns the metadata as of the start of the second one. */
-  private MetadataImage ask(MetadataImage before, Map<Long, GroupSaved> results) {
-    RoundStep.Builder step =
-        RoundStep.newBuilder()
-            .setRun(context.run())
-            .setRound(context.random().getAsLong() | 1)
-            .setPointNumber(nextNumber);
+  private MetadataImage ask(
+      RoundStep.Builder step, MetadataImage before, Map<Long, GroupSaved> results) {
+    Consumer<GroupSaved> note =
+        one -> {
+          results.put(one.getGroup().getRaftGroup(), one);
+          newLoss = newLoss.isEmpty() ? one.getLoss() : newLoss;
+        };
+    step.setRun(context.run())
+        .setRound(context.random().getAsLong() | 1)
+        .setPointNumber(nextNumber);
     before.groups().values().stream()
         .filter(group -> !before.backedUp(group).isEmpty())
         .forEach(group -> step.addGroups(published(group.group())));
-    leader
-        .noteOffsets(step.build())
-        .forEach(one -> results.put(one.getGroup().getRaftGroup(), one));
+    leader.noteOffsets(step.build()).forEach(note);
     MetadataImage asked = leader.image();
     step.clearGroups();
     results.values().stream()
         .filter(one -> one.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED)
         .forEach(one -> step.addGroups(one.getGroup()));
-    leader.saveEvents(step.build()).forEach(one -> results.put(one.getGroup().getRaftGroup(), one));
+    leader.saveEvents(step.build()).forEach(note);
     results.keySet().retainAll(asked.groups().keySet());
     currentUnixMs.keySet().retainAll(asked.groups().keySet());
     return asked;
@@ -232,11 +331,12 @@ public final class Rounds {
             number,
             any ->
                 GroupSaved.newBuilder()
-                    .setGroup(before)
+                    .setGroup(PointGroup.newBuilder().setRaftGroup(number))
                     .setError(ErrorReason.ERROR_REASON_LEADER_UNKNOWN)
                     .setMessage("it got its first partitions during the round")
                     .build());
-    if (result.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED) {
+    if (result.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED
+        || result.getGroup().hasManifest()) {
       return result.getGroup();
     }
     long since =
@@ -269,8 +369,7 @@ public final class Rounds {
             > SaveLimits.periodMs(leader.image().backup().getKeepMs())
         || groups.values().stream()
             .anyMatch(one -> one.getBehindSinceUnixMs() == 0 && !before.contains(one))
-        || (!last.whole()
-            && groups.values().stream().allMatch(one -> one.getBehindSinceUnixMs() == 0))
+        || (!last.whole() && isWhole(groups))
         || !nextCatalog(began).equals(catalog);
   }
 
@@ -293,10 +392,11 @@ public final class Rounds {
     groups.replaceAll((raftGroup, one) -> isEmpty(one) ? withEmptyCycle(one, number) : one);
     Catalog now = nextCatalog(before);
     CatalogId id = point.getCatalog();
-    // A catalog that is damaged in the bucket would otherwise spoil all later points.
-    if (!now.equals(catalog) || point.getRun() != context.run() || beginsCycle(groups)) {
+
+    if (!now.equals(catalog) || point.getRun() != context.run() || pointLost) {
       id = CatalogId.newBuilder().setNumber(number).setRandom(context.random().getAsLong()).build();
       context.uploads().put(context.folder(), ObjectNames.catalog(id), now.toByteString());
+      context.uploads().put(context.folder(), ObjectNames.catalogCopy(id), now.toByteString());
     }
     Point next =
         Point.newBuilder()
@@ -310,25 +410,15 @@ public final class Rounds {
             .setWriters(leader.writers().toBuilder().clearUploadedPoint())
             .setIntervalMs(leader.image().backup().getIntervalMs())
             .build();
-    boolean whole = groups.values().stream().allMatch(one -> one.getBehindSinceUnixMs() == 0);
+    boolean whole = isWhole(groups);
     PointName name = new PointName(number, writer, Math.max(began, context.time().unixMs()), whole);
     context.uploads().put(context.folder(), ObjectNames.point(name), next.toByteString());
     newest = name;
     point = next;
+    pointLost = false;
     catalog = now;
     if (oldest == null) {
       oldest = name;
     }
-  }
-
-  private boolean beginsCycle(Map<Long, PointGroup> groups) {
-    return point.getGroupsList().stream()
-        .anyMatch(
-            before -> {
-              PointGroup now = groups.get(before.getRaftGroup());
-              return now != null
-                  && !isEmpty(now)
-                  && !now.getManifest().getCycle().equals(before.getManifest().getCycle());
-            });
   }
 }

@@ -6,19 +6,22 @@ import java.time.Duration;
  * The sizes and times of a backup's objects.
  *
  * @param segmentBytes a segment ends when it has this size. A partition gets one when half of that
- *     waits. A last segment under an eighth of it is replaced by a longer one
+ *     waits, or an eighth has arrived in one round. A last segment under an eighth of it is
+ *     replaced by a longer one
  * @param cycleParts a new cycle begins after about this many parts of manifests
  * @param uploadWait how long an upload may take
+ * @param verifyEvery each object is read back once in this time; zero = never
  */
-public record SaveLimits(int segmentBytes, int cycleParts, Duration uploadWait) {
+public record SaveLimits(
+    int segmentBytes, int cycleParts, Duration uploadWait, Duration verifyEvery) {
 
   private static final int SEGMENT_BYTES = 8 << 20;
   private static final long DAY_MS = Duration.ofDays(1).toMillis();
 
   /** The limits for a node with this heap. Uploads take up to nine segments of it. */
-  public static SaveLimits forHeap(long heapBytes) {
+  public static SaveLimits forHeap(long heapBytes, Duration verifyEvery) {
     int bytes = (int) Math.max(2 << 20, Math.min(SEGMENT_BYTES, heapBytes / 64));
-    return new SaveLimits(bytes, 1_000, Duration.ofMinutes(1));
+    return new SaveLimits(bytes, 1_000, Duration.ofMinutes(1), verifyEvery);
   }
 
   /** How often cycles begin and old objects are deleted: daily, or four times in the window. */

@@ -1,5 +1,6 @@
 package io.flotilla.node.backup.save;
 
+import com.google.common.math.LongMath;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.SegmentFile;
@@ -8,6 +9,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.Segment;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.math.RoundingMode;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -16,10 +18,15 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
-/** Uploads objects side by side, with a limit on the bytes that they hold. Thread-safe. */
+/**
+ * Uploads objects side by side, with a limit on the bytes that they hold. On a slow line, large
+ * uploads would all time out. So that limit and the size of objects are halved while uploads are
+ * slow. Thread-safe.
+ */
 public final class Uploads {
 
   /** The most uploads at a time. The executor needs as many threads. */
@@ -28,6 +35,12 @@ public final class Uploads {
   /** The most segments that are read back at a time. */
   static final int READS_MAX = 3;
 
+  private static final int HALVINGS_MAX = 6;
+
+  /** An upload is slow if it takes this share of its time limit. */
+  private static final int SLOW_SHARE = 8;
+
+  private final AtomicInteger halvings = new AtomicInteger();
   private final Executor threads;
   private final SaveLimits limits;
   private final Consumer<BackupFolder> check;
@@ -56,22 +69,44 @@ public final class Uploads {
     return limits;
   }
 
+  /** The size at which a new segment should end now. */
+  int segmentBytes() {
+    return Math.max(1, limits.segmentBytes() >> halvings.get());
+  }
+
   /** Waits for room, and starts an upload. A failed upload never cleans up. */
   Future<Void> start(BackupFolder folder, String name, ByteString message) {
-    int cost = Math.min(bytesMax, Math.max(message.size(), bytesMax / COUNT_MAX));
+    int halved = halvings.get();
+    int cost =
+        (int) Math.min(bytesMax, Math.max((long) message.size() << halved, bytesMax / COUNT_MAX));
     take(room, cost, "earlier uploads to " + folder.url(""));
     return CompletableFuture.runAsync(
         () -> {
+          long beganNanos = System.nanoTime();
+          boolean large = false;
           try {
             check.accept(folder);
             folder.put(name, message);
             objects.increment();
             bytes.add(message.size());
+            large = cost >= limits.dueBytes();
           } finally {
+            adapt(halved, System.nanoTime() - beganNanos, large);
             room.release(cost);
           }
         },
         threads);
+  }
+
+  /** Only the first upload of each size counts. A small or failed one proves no speed. */
+  private void adapt(int halved, long nanos, boolean large) {
+    long slowNanos = limits.uploadWait().toNanos() / SLOW_SHARE;
+    if (nanos >= slowNanos) {
+      int more = 1 + LongMath.log2(nanos / slowNanos, RoundingMode.DOWN);
+      halvings.compareAndSet(halved, Math.min(HALVINGS_MAX, halved + more));
+    } else if (large && nanos < slowNanos / 3) {
+      halvings.compareAndSet(halved, Math.max(0, halved - 1));
+    }
   }
 
   void await(Future<Void> upload, BackupFolder folder) {

@@ -79,7 +79,9 @@ public final class BackupApi {
     this.router = router;
     this.backups = backups;
     this.secured = secured;
-    this.sources = new BackupSources(router, backups);
+    this.sources =
+        new BackupSources(
+            backups::bucket, router::image, backups::clusterId, backups.restoring().readers());
     this.leader = new MetadataLeaderCalls(router);
   }
 
@@ -204,7 +206,7 @@ public final class BackupApi {
         responses,
         stream ->
             backups
-                .blocking(() -> sources.choice(request.getSource(), true).exact())
+                .blocking(() -> sources.toVerify(request.getSource(), backups::reportDamage))
                 .thenAcceptAsync(
                     saved ->
                         new VerifyBackupCall(saved, sources, backups, stream).begin(verifications),

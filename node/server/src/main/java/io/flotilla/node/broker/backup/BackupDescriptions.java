@@ -7,10 +7,12 @@ import io.flotilla.node.backup.ForeignPoints;
 import io.flotilla.node.backup.RestoreStatus;
 import io.flotilla.node.backup.format.PointName;
 import io.flotilla.node.backup.restore.SavedCluster;
+import io.flotilla.node.backup.restore.Verification;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.proto.internal.v1.GroupSaved;
 import io.flotilla.proto.state.v1.BackupState;
+import io.flotilla.proto.state.v1.LaggingPartition;
 import io.flotilla.proto.state.v1.RestoreJob;
 import io.flotilla.proto.v1.AcceptBackupResponse;
 import io.flotilla.proto.v1.Backup;
@@ -18,6 +20,8 @@ import io.flotilla.proto.v1.BackupPoint;
 import io.flotilla.proto.v1.ClusterOperation;
 import io.flotilla.proto.v1.Restore;
 import io.flotilla.proto.v1.RestoreState;
+import io.flotilla.proto.v1.VerifyBackupResponse;
+import java.time.Instant;
 import java.util.List;
 
 /** Converts the state of the backup and of restores to the messages for clients. Stateless. */
@@ -47,8 +51,14 @@ public final class BackupDescriptions {
             .setForeignPoint(state.getForeignPoint())
             .addAllLostObjects(Iterables.limit(status.lostObjects(), LISTED_MAX))
             .setMissedEvents(status.missedEvents())
+            .setNextKeepMs(state.getNextKeepMs())
+            .setNextKeepUnixMs(backups.nextKeepUnixMs())
+            .setStoppedUnixMs(state.getStoppedUnixMs())
             .setExcludedTopics(
                 (int) image.topics().values().stream().filter(one -> !one.isBackedUp()).count());
+    if (backups.unixMs() - state.getLossUnixMs() < state.getKeepMs()) {
+      backup.setLoss(state.getLoss()).setLossUnixMs(state.getLossUnixMs());
+    }
     for (GroupSaved behind : Iterables.limit(status.behind(), LISTED_MAX)) {
       long number = behind.getGroup().getRaftGroup();
       RaftGroupInfo group = image.group(number);
@@ -56,10 +66,30 @@ public final class BackupDescriptions {
           .addBehindBuilder()
           .setRaftGroup(number)
           .setWhat(group == null ? "Raft group " + number : image.nameOfGroup(group))
-          .setWhy(behind.getMessage())
+          .setWhy(behind.getMessage() + reach(behind))
           .setWaitingBytes(behind.getWaitingBytes());
     }
     return backup.build();
+  }
+
+  private static String reach(GroupSaved behind) {
+    return behind.getGroup().getLaggingList().stream()
+        .map(LaggingPartition::getSinceUnixMs)
+        .min(Long::compare)
+        .map(since -> "; it has reached " + Instant.ofEpochMilli(since))
+        .orElse("");
+  }
+
+  static VerifyBackupResponse.Builder verified(SavedCluster saved, Verification.Progress now) {
+    return VerifyBackupResponse.newBuilder()
+        .setUrl(saved.folder().bucket().url())
+        .setClusterId(saved.folder().clusterId())
+        .setPoint(point(saved))
+        .setPartitionsDone(now.partitionsDone())
+        .setPartitionCount(now.partitions())
+        .setBytesDone(now.bytesDone())
+        .setBytes(now.bytes())
+        .setEvents(now.events());
   }
 
   static BackupPoint point(SavedCluster saved) {

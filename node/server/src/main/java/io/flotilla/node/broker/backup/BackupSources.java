@@ -2,7 +2,6 @@ package io.flotilla.node.broker.backup;
 
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
-import io.flotilla.node.backup.Backups;
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.PointList;
 import io.flotilla.node.backup.format.PointName;
@@ -10,8 +9,9 @@ import io.flotilla.node.backup.restore.PointChoice;
 import io.flotilla.node.backup.restore.RestorePlan;
 import io.flotilla.node.backup.restore.SavedCluster;
 import io.flotilla.node.bucket.Bucket;
+import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.router.Router;
+import io.flotilla.proto.internal.v1.DamagedObject;
 import io.flotilla.proto.state.v1.BackupState;
 import io.flotilla.proto.state.v1.CatalogTopic;
 import io.flotilla.proto.state.v1.RestoreJob;
@@ -21,13 +21,28 @@ import io.flotilla.proto.v1.ClusterBackup;
 import io.flotilla.proto.v1.ListBackupsRequest;
 import io.flotilla.proto.v1.ListBackupsResponse;
 import io.flotilla.proto.v1.SavedTopic;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the backups that requests name. Thread-safe; blocks on the bucket. */
-record BackupSources(Router router, Backups backups) {
+/**
+ * Finds the backups that requests name. Thread-safe; blocks on the bucket.
+ *
+ * @param buckets opens a URL; an empty one is that of this cluster's backup
+ * @param ownId this cluster's id
+ */
+record BackupSources(
+    Function<String, Bucket> buckets,
+    Supplier<MetadataImage> image,
+    Supplier<String> ownId,
+    Executor readers) {
+  private static final int CLUSTERS_MAX = 100;
 
   private static final int TOPICS_MAX = 5_000;
 
@@ -36,17 +51,42 @@ record BackupSources(Router router, Backups backups) {
    */
   PointChoice choice(BackupSource source, boolean ownToo) {
     return new PointChoice(
-        folder(source, ownToo),
-        source.getAtUnixMs(),
-        source.getPoint(),
-        backups.restoring().readers());
+        folder(source, ownToo), source.getAtUnixMs(), source.getPoint(), readers);
+  }
+
+  /**
+   * The point to verify. A URL means this cluster's backup first: that is the one which protects
+   * it.
+   *
+   * @param damaged is told if the running backup's point cannot be read
+   */
+  SavedCluster toVerify(BackupSource source, Consumer<DamagedObject> damaged) {
+    Bucket bucket = buckets.apply(source.getUrl());
+    BackupState backup = image.get().backup();
+    String id = ownId.get();
+    boolean own =
+        source.getClusterId().isEmpty()
+            && !source.getUrl().isEmpty()
+            && !id.isEmpty()
+            && ((bucket.url().equals(backup.getUrl()) && id.equals(backup.getClusterId()))
+                || new BackupFolder(bucket, id).exists());
+    BackupFolder folder = folder(own ? source.toBuilder().setClusterId(id).build() : source, true);
+    try {
+      return new PointChoice(folder, source.getAtUnixMs(), source.getPoint(), readers).exact();
+    } catch (FlotillaException why) {
+      if (BackupFolder.isDamage(why) && isRunning(folder) && source.getPoint().isEmpty()) {
+        damaged.accept(
+            DamagedObject.newBuilder().setWhat(String.valueOf(why.getMessage())).build());
+      }
+      throw why;
+    }
   }
 
   /** A URL means another cluster's backup first. That may be older than the operator expects. */
   RestorePlan plan(RestoreJob wanted, String topic, BackupSource source) {
     PointChoice choice = choice(source, true);
     BackupFolder chosen = choice.newest().folder();
-    BackupState own = router.image().backup();
+    BackupState own = image.get().backup();
     RestoreJob.Builder job = wanted.toBuilder();
     if (source.getClusterId().isEmpty()
         && chosen.bucket().url().equals(own.getUrl())
@@ -54,12 +94,28 @@ record BackupSources(Router router, Backups backups) {
       job.addWarnings(
           "this is the backup of another cluster. For this cluster's, leave --from out");
     }
-    return RestorePlan.ofTopic(job.build(), topic, choice);
+    RestorePlan plan = RestorePlan.ofTopic(job.build(), topic, choice);
+    CatalogTopic saved = plan.topics().get(0);
+    boolean newest = source.getAtUnixMs() == 0 && source.getPoint().isEmpty();
+    boolean deleted = image.get().topic((int) saved.getTopicId()) == null;
+    if (newest
+        && chosen.clusterId().equals(ownId.get())
+        && (deleted ? !saved.getClosed() : !isRunning(chosen))) {
+      String gap =
+          "what was written to topic %s after %s: %s"
+              .formatted(
+                  topic,
+                  Instant.ofEpochMilli(plan.job().getPointBeganUnixMs()),
+                  deleted ? "it was not backed up before its deletion" : "the backup is stopped");
+      return new RestorePlan(
+          plan.job().toBuilder().addGaps(gap).build(), plan.saved(), plan.topics());
+    }
+    return plan;
   }
 
   private BackupFolder folder(BackupSource source, boolean ownToo) {
-    Bucket bucket = backups.bucket(source.getUrl());
-    String last = router.image().backup().getClusterId();
+    Bucket bucket = buckets.apply(source.getUrl());
+    String last = image.get().backup().getClusterId();
     String id =
         !source.getClusterId().isEmpty()
             ? source.getClusterId()
@@ -71,9 +127,9 @@ record BackupSources(Router router, Backups backups) {
       }
       return named;
     }
-    List<BackupFolder> all = backups.folders(source.getUrl());
+    List<BackupFolder> all = BackupFolder.all(bucket, CLUSTERS_MAX);
     List<BackupFolder> others =
-        all.stream().filter(one -> !one.clusterId().equals(backups.clusterId())).toList();
+        all.stream().filter(one -> !one.clusterId().equals(ownId.get())).toList();
     if (others.size() > 1) {
       throw FlotillaException.invalid(
           ("%s has backups of several clusters. Choose one with --cluster-id: %s. See them"
@@ -96,16 +152,16 @@ record BackupSources(Router router, Backups backups) {
 
   /** Whether this cluster writes to a folder now. */
   boolean isRunning(BackupFolder folder) {
-    return backups.runs()
-        && folder.clusterId().equals(backups.clusterId())
-        && folder.bucket().url().equals(router.image().backup().getUrl());
+    return image.get().backsUp(ownId.get())
+        && folder.clusterId().equals(ownId.get())
+        && folder.bucket().url().equals(image.get().backup().getUrl());
   }
 
   ListBackupsResponse list(ListBackupsRequest request) {
     ListBackupsResponse.Builder response =
-        ListBackupsResponse.newBuilder().setUrl(backups.bucket(request.getUrl()).url());
+        ListBackupsResponse.newBuilder().setUrl(buckets.apply(request.getUrl()).url());
     int room = TOPICS_MAX;
-    for (BackupFolder folder : backups.folders(request.getUrl())) {
+    for (BackupFolder folder : BackupFolder.all(buckets.apply(request.getUrl()), CLUSTERS_MAX)) {
       ClusterBackup one = describe(folder, request.getPrefix(), room);
       room -= one.getTopicsCount();
       response.addClusters(one);
@@ -118,7 +174,7 @@ record BackupSources(Router router, Backups backups) {
     ClusterBackup.Builder cluster =
         ClusterBackup.newBuilder()
             .setClusterId(folder.clusterId())
-            .setOwn(folder.clusterId().equals(backups.clusterId()))
+            .setOwn(folder.clusterId().equals(ownId.get()))
             .setPointCount(points.count())
             .setOldestUnixMs(end(points.oldest()))
             .setWholeUnixMs(end(points.whole()));
@@ -127,7 +183,7 @@ record BackupSources(Router router, Backups backups) {
       return cluster.build();
     }
     try {
-      SavedCluster saved = new SavedCluster(folder, newest, backups.restoring().readers());
+      SavedCluster saved = new SavedCluster(folder, newest, readers);
       List<SavedTopic> topics =
           Stream.concat(
                   saved.catalog().getDeletedTopicsList().stream(),

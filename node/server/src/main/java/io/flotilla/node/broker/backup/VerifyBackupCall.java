@@ -87,16 +87,7 @@ final class VerifyBackupCall extends StreamCall<VerifyBackupResponse> {
   }
 
   private VerifyBackupResponse.Builder report() {
-    Verification.Progress now = verification.progress();
-    return VerifyBackupResponse.newBuilder()
-        .setUrl(saved.folder().bucket().url())
-        .setClusterId(saved.folder().clusterId())
-        .setPoint(BackupDescriptions.point(saved))
-        .setPartitionsDone(now.partitionsDone())
-        .setPartitionCount(now.partitions())
-        .setBytesDone(now.bytesDone())
-        .setBytes(now.bytes())
-        .setEvents(now.events());
+    return BackupDescriptions.verified(saved, verification.progress());
   }
 
   @Override

@@ -37,6 +37,7 @@ public record MaskedResponses(TopicMask mask) {
 
   public DescribeBackupResponse backup(DescribeBackupResponse whole) {
     var masked = whole.getBackup().toBuilder().clearLostObjects();
+    masked.setLoss(mask.text(masked.getLoss()));
     masked.addAllLostObjects(mask.texts(whole.getBackup().getLostObjectsList()));
     for (var one : masked.getBehindBuilderList()) {
       one.setWhat(mask.text(one.getWhat())).setWhy(mask.text(one.getWhy()));

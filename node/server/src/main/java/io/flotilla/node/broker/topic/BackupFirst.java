@@ -8,6 +8,7 @@ import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.Router;
+import io.flotilla.proto.state.v1.BackupState;
 import io.flotilla.proto.state.v1.Cleanup;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -82,7 +83,10 @@ public record BackupFirst(Router router, Backups backups) {
 
   /** Until when events that are deleted now can be restored; 0 if they are not backed up. */
   long restorableUntil(TopicInfo topic) {
-    return covers(topic) ? backups.unixMs() + router.image().backup().getKeepMs() : 0;
+    BackupState backup = router.image().backup();
+    long until = backups.unixMs() + backup.getKeepMs();
+    long shorter = Math.max(backups.nextKeepUnixMs(), backups.unixMs() + backup.getNextKeepMs());
+    return !covers(topic) ? 0 : backup.getNextKeepMs() == 0 ? until : Math.min(until, shorter);
   }
 
   /** Whether new settings may remove events that the old ones keep. */

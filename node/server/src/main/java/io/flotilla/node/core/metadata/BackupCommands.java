@@ -31,7 +31,8 @@ record BackupCommands(MetadataState state) {
       case START -> start(command, timeMs, batch);
       case STOP -> {
         if (now.getRunning()) {
-          state.putBackup(now.toBuilder().setRunning(false).clearClosed(), batch);
+          state.putBackup(
+              now.toBuilder().setRunning(false).clearClosed().setStoppedUnixMs(timeMs), batch);
         }
       }
       case BEGIN_POINT -> beginPoint(command, batch);
@@ -50,9 +51,25 @@ record BackupCommands(MetadataState state) {
             now.toBuilder().clearForeignPoint().setAcceptedUnixMs(timeMs).setAcceptedBelow(from),
             batch);
       }
+      case SHORTEN_KEEP_ASKED_UNIX_MS -> shortenWindow(command.getShortenKeepAskedUnixMs(), batch);
+      case LOSS ->
+          state.putBackup(now.toBuilder().setLoss(command.getLoss()).setLossUnixMs(timeMs), batch);
+      case RESTART_AFTER_LOSS ->
+          state.putBackup(
+              nextRun(now, timeMs).setLoss(command.getRestartAfterLoss()).setLossUnixMs(timeMs),
+              batch);
       case CLOSE, REOPEN -> changeClosed(command, batch);
       case CHANGE_NOT_SET ->
           throw new IllegalStateException("a command for the backup is of a newer version");
+    }
+  }
+
+  private void shortenWindow(long askedMs, WriteBatch batch) {
+    BackupState now = state.backup();
+    if (now.getNextKeepMs() != 0 && now.getNextKeepAskedUnixMs() == askedMs) {
+      state.putBackup(
+          now.toBuilder().setKeepMs(now.getNextKeepMs()).clearNextKeepMs().clearCollectedUnixMs(),
+          batch);
     }
   }
 
@@ -92,16 +109,19 @@ record BackupCommands(MetadataState state) {
     }
     BackupState.Builder next =
         runs ? now.toBuilder() : nextRun(now, timeMs).setRunning(true).setStartedUnixMs(timeMs);
-    if (wanted.getKeepMs() < now.getKeepMs() || !sameFolder) {
-      next.clearCollectedUnixMs();
+    // Also in another folder. Otherwise a move there and back would avoid the delay.
+    if (wanted.getKeepMs() >= now.getKeepMs()) {
+      next.setKeepMs(wanted.getKeepMs()).clearNextKeepMs();
+    } else if (wanted.getKeepMs() != 0 && wanted.getKeepMs() != now.getNextKeepMs()) {
+      next.setNextKeepMs(wanted.getKeepMs()).setNextKeepAskedUnixMs(timeMs);
     }
     if (!sameFolder) {
+      next.clearCollectedUnixMs().clearLoss().clearLossUnixMs();
       next.clearForeignPoint().clearAcceptedUnixMs().clearAcceptedBelow();
       put(MetadataReader.pointWriters(batch).toBuilder().clearUploadedPoint(), batch);
     }
     next.setUrl(wanted.getUrl()).setClusterId(wanted.getClusterId());
-    state.putBackup(
-        next.setKeepMs(wanted.getKeepMs()).setIntervalMs(wanted.getIntervalMs()), batch);
+    state.putBackup(next.clearStoppedUnixMs().setIntervalMs(wanted.getIntervalMs()), batch);
   }
 
   /** A time exceeds the runs that a recovery of the metadata has lost. */

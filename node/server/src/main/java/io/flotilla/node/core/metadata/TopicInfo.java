@@ -80,7 +80,7 @@ public record TopicInfo(
                 .formatted(name)
             : "topic \"%s\" is being restored by restore-%d, and opens when it is complete"
                 .formatted(name, restoring.getRestore()),
-        Map.of(),
+        restoring.getReadable() ? Map.of("standby", "true") : Map.of(),
         null,
         Duration.ofSeconds(1));
   }

@@ -1,5 +1,7 @@
 package io.flotilla.node.kafka.data;
 
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_RESTORING;
+
 import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -171,6 +173,9 @@ public record Produce(RecordPublishApi publisher) {
       case ERROR_REASON_CORRUPT_BATCH -> Errors.CORRUPT_MESSAGE;
       case ERROR_REASON_UNKNOWN_COMPRESSION -> Errors.UNSUPPORTED_COMPRESSION_TYPE;
       case ERROR_REASON_INVALID_ARGUMENT, ERROR_REASON_MISSING_KEY -> Errors.INVALID_RECORD;
+      // A client that retries hides the reason, and a standby does not open by itself.
+      case ERROR_REASON_RESTORING ->
+          why.metadata().containsKey("standby") ? Errors.POLICY_VIOLATION : KafkaErrors.of(why);
       case ERROR_REASON_WRONG_TOPIC_INCARNATION -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
       default ->
           ErrorCatalogue.retry(why.reason()) == Retry.RETRY_ELSEWHERE

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
@@ -30,10 +31,10 @@ record Comparison(Ledger ledger, SimCluster restored, Map<PartitionId, Partition
   /**
    * Each log must be the source's, up to its end.
    *
-   * @param complete false while a point is being imported. An event may then be missing, because
-   *     one of its key that is not imported yet has replaced it
+   * @param complete false while a point is being imported, and for a partition that lags. An event
+   *     may then be missing, because one of its key that is not imported yet has replaced it
    */
-  void events(boolean complete) {
+  void events(Predicate<PartitionId> complete) {
     ids.forEach(
         (source, id) -> {
           LogReader log = restored.reader(id);
@@ -48,12 +49,12 @@ record Comparison(Ledger ledger, SimCluster restored, Map<PartitionId, Partition
               offsets(found),
               offsets(wanted));
           Invariant.SAME_KEYS.require(
-              !complete || values(found).equals(values(wanted)),
+              !complete.test(source) || values(found).equals(values(wanted)),
               "%s has values at %s instead of %s",
               source,
               values(found),
               values(wanted));
-          if (complete) {
+          if (complete.test(source)) {
             ScheduledWork.check(log, wanted);
           }
         });
@@ -108,13 +109,17 @@ record Comparison(Ledger ledger, SimCluster restored, Map<PartitionId, Partition
 
   /**
    * @param whole false if outputs may be behind. A recovery may lose them in the source, too
+   * @param lagging the offsets of these partitions may be lowered to their ends
    */
-  void offsets(boolean whole) {
+  void offsets(boolean whole, Set<PartitionId> lagging) {
     for (var partition : ids.entrySet()) {
       for (var row : committed(partition.getValue()).entrySet()) {
         var input = new Ledger.Input(partition.getKey(), row.getKey(), row.getValue().getOffset());
         Invariant.OFFSETS_FOLLOW.require(
             input.offset() <= end(partition.getValue()), "%s is beyond the end", input);
+        if (lagging.contains(partition.getKey()) && input.offset() == end(partition.getValue())) {
+          continue;
+        }
         Ledger.Output output = ledger.outputs.get(input);
         Invariant.OFFSETS_FOLLOW.require(output != null, "%s was never committed", input);
         PartitionId there = ids.get(requireNonNull(output).partition());

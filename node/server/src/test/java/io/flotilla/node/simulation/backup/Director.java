@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -89,7 +90,7 @@ final class Director implements MetadataLeader {
       return null;
     }
     roundBegan = world.ledger.moment(cluster);
-    Rounds.Result result = rounds.run(always);
+    Rounds.Result result = rounds.run(always, always ? image().topicsById().keySet() : Set.of());
     roundBegan = null;
     return result;
   }
@@ -152,7 +153,8 @@ final class Director implements MetadataLeader {
           if (world.has(Mutant.EACH_GROUP_RUNS_BOTH_STEPS_ALONE)) {
             backup.noteOffsets(step, before);
           }
-          GroupSaved saved = backup.saveEvents(step, () -> !world.strikes(World.Fault.BUCKET, 40));
+          GroupSaved saved =
+              backup.saveEvents(step, () -> !world.strikes(World.Fault.SLOW_LINE, 3));
           boolean failed = saved.getError() != ERROR_REASON_UNSPECIFIED;
           return failed && world.has(Mutant.FAILED_GROUP_COUNTS_AS_CURRENT)
               ? GroupSaved.newBuilder().setGroup(before).build()
@@ -187,6 +189,7 @@ final class Director implements MetadataLeader {
     if (world.has(Mutant.COLLECTOR_GOES_BY_THE_NEWEST_POINT)) {
       oldest = published.getOrDefault(oldest.getRaftGroup(), oldest);
     }
-    new GroupCollector(deleter().folder(), Runnable::run).run(oldest, leader, leader.backup.lost());
+    new GroupCollector(deleter().folder(), Runnable::run)
+        .run(oldest, leader, leader.backup.checks());
   }
 }

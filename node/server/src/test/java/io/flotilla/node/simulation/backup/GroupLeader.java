@@ -36,6 +36,7 @@ final class GroupLeader implements LeaderLog {
   private final List<PartitionCommand> delayed = new ArrayList<>();
 
   private boolean busy;
+  private boolean checking;
 
   GroupLeader(World world, Source source, long group, long run) {
     this.world = world;
@@ -50,6 +51,19 @@ final class GroupLeader implements LeaderLog {
 
   boolean leads() {
     return term == cluster.term(group);
+  }
+
+  /** A step of the checks, which have one thread. Returns whether there may be more to do. */
+  boolean checks() {
+    if (checking) {
+      return false;
+    }
+    checking = true;
+    try {
+      return backup.checks().step();
+    } finally {
+      checking = false;
+    }
   }
 
   /** Runs one task at a time, as the lock of a node does. */

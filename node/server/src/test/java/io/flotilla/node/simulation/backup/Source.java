@@ -44,7 +44,10 @@ final class Source {
     this.cluster = cluster;
     this.limits =
         new SaveLimits(
-            128 << world.random.nextInt(5), 4 + world.random.nextInt(30), Duration.ofSeconds(1));
+            128 << world.random.nextInt(5),
+            4 + world.random.nextInt(30),
+            Duration.ofHours(1),
+            Duration.ofMinutes(1));
   }
 
   SaveContext context(long run, SimBucket bucket) {
@@ -70,6 +73,10 @@ final class Source {
         .setKeepMs(keepMs)
         .setIntervalMs(1_000);
     cluster.change(start);
+    cluster.change(
+        AlterBackup.newBuilder()
+            .setRun(backup().getRun())
+            .setShortenKeepAskedUnixMs(backup().getNextKeepAskedUnixMs()));
   }
 
   /** Does what {@code backup accept} does. */
@@ -112,6 +119,9 @@ final class Source {
           cluster.image().topicsById().keySet().forEach(leader.backup.evictions()::force);
         } else if (more) {
           leader.backup.evictions().step();
+        }
+        for (int i = 0; more && i < count && leader.checks(); ) {
+          i++;
         }
         more &= !world.has(Mutant.SEGMENTS_ARE_NEVER_REWRITTEN);
         for (int i = 0; i < count && more; i++) {

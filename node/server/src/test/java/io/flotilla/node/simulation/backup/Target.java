@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** A new cluster that a restore fills. Its restorer crashes now and then. One thread. */
@@ -148,8 +149,9 @@ final class Target implements RestoreTarget {
 
   private void compare(PointName point, boolean standby) {
     Comparison comparison = comparison();
-    comparison.events(true);
-    comparison.offsets(point.whole());
+    Set<PartitionId> lagging = point.whole() ? Set.of() : laggingIn(point);
+    comparison.events(id -> !lagging.contains(id));
+    comparison.offsets(point.whole(), lagging);
     Predicate<PartitionId> current =
         standby
             ? id -> stopped().isEmpty() || comparison.ids().containsKey(id)
@@ -169,14 +171,22 @@ final class Target implements RestoreTarget {
         }
       }
     }
+    current.removeAll(laggingIn(name));
     return current;
+  }
+
+  private Set<PartitionId> laggingIn(PointName name) {
+    return world.folder().point(name).getGroupsList().stream()
+        .flatMap(group -> group.getLaggingList().stream())
+        .map(one -> PartitionId.of(one.getPartitionId()))
+        .collect(Collectors.toSet());
   }
 
   /** Before and after each change, the restorer may fail, and a standby may be promoted. */
   private void anyMoment() {
     if (job().getFollow() && world.oneIn(8)) {
-      comparison().events(false);
-      comparison().offsets(true);
+      comparison().events(id -> false);
+      comparison().offsets(true, Set.of());
     }
     if (world.strikes(World.Fault.COMMIT, 100)) {
       throw World.noAnswer();

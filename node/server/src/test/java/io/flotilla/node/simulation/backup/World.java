@@ -21,6 +21,7 @@ final class World implements Time {
   /** What can go wrong. Each seed takes some, because one kind often hides another. */
   enum Fault {
     BUCKET,
+    SLOW_LINE,
     COMMIT,
     ELECTION,
     CLOCK,

@@ -4,27 +4,31 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.node.config.BackupConfig;
+import io.flotilla.node.config.ConfigLoader;
 import io.flotilla.node.config.FreePorts;
 import java.io.IOException;
-import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Assumptions;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.sts.StsClient;
 import software.amazon.awssdk.services.sts.model.Credentials;
 
 /**
- * A MinIO server in a process of its own, with an empty bucket at {@link #URL}. Until it is closed,
- * nodes in this process have its keys. It takes about five seconds to start.
+ * A MinIO or SeaweedFS server in a process of its own, with an empty bucket at {@link #URL}. Until
+ * it is closed, nodes in this process have its keys. It takes about five seconds to start.
  */
-public final class Minio implements AutoCloseable {
+public final class S3Server implements AutoCloseable {
 
   /** S3 credentials. The token is empty unless they are temporary. */
   public record Keys(String id, String secret, String token) {
@@ -43,19 +47,20 @@ public final class Minio implements AutoCloseable {
     }
   }
 
-  public static final String URL = "s3://backups";
+  private static final String NAME = "backups";
+  public static final String URL = "s3://" + NAME;
   public static final Keys OWNER = new Keys("owner", "secret-of-the-owner", "");
 
   private final Process process;
   private final URI endpoint;
 
-  private Minio(Process process, URI endpoint) {
+  private S3Server(Process process, URI endpoint) {
     this.process = process;
     this.endpoint = endpoint;
   }
 
   /** Without the program {@code minio}, skips the test with a message. In CI, it fails. */
-  public static Minio start(Path folder) throws IOException {
+  public static S3Server minio(Path folder) throws IOException {
     String address = "127.0.0.1:" + FreePorts.take();
     Path log = Files.createDirectories(folder).resolve("minio.log");
     ProcessBuilder builder =
@@ -68,53 +73,106 @@ public final class Minio implements AutoCloseable {
     builder.environment().put("MINIO_BROWSER", "off");
     builder.environment().put("MINIO_UPDATE", "off");
     builder.environment().put("MINIO_CI_CD", "on"); // It then reserves less memory.
-    Minio minio = new Minio(launch(builder), URI.create("http://" + address));
+    return ready(builder, address, log);
+  }
+
+  /** Likewise with the program {@code weed}. It has no temporary keys. */
+  public static S3Server seaweed(Path folder) throws IOException {
+    int port = FreePorts.take();
+    Path log = Files.createDirectories(folder).resolve("weed.log");
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                "weed",
+                "server",
+                "-dir=.",
+                "-ip=127.0.0.1",
+                "-s3",
+                "-s3.port=" + port,
+                "-s3.port.iceberg=0",
+                "-master.volumeSizeLimitMB=64",
+                "-volume.max=100",
+                "-master.raftHashicorp"));
+    for (String name :
+        List.of(
+            "master.port",
+            "master.port.grpc",
+            "volume.port",
+            "volume.port.grpc",
+            "filer.port",
+            "filer.port.grpc",
+            "s3.port.grpc")) {
+      command.add("-" + name + "=" + FreePorts.take());
+    }
+    ProcessBuilder builder =
+        new ProcessBuilder(command)
+            .directory(folder.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile());
+    builder.environment().put("AWS_ACCESS_KEY_ID", OWNER.id());
+    builder.environment().put("AWS_SECRET_ACCESS_KEY", OWNER.secret());
+    return ready(builder, "127.0.0.1:" + port, log);
+  }
+
+  private static S3Server ready(ProcessBuilder builder, String address, Path log)
+      throws IOException {
+    S3Server server = new S3Server(launch(builder), URI.create("http://" + address));
     try {
       await()
           .atMost(Duration.ofMinutes(1))
           .ignoreExceptions()
-          .until(() -> !minio.process.isAlive() || minio.isReady());
-      assertThat(minio.process.isAlive()).as(Files.readString(log)).isTrue();
-      minio.createBucket();
+          .until(() -> !server.process.isAlive() || server.isReady());
+      assertThat(server.process.isAlive()).as(Files.readString(log)).isTrue();
+
     } catch (IOException | RuntimeException | AssertionError e) {
-      minio.close();
+      server.close();
       throw e;
     }
     OWNER.use();
-    return minio;
+    return server;
   }
 
-  private static Process launch(ProcessBuilder builder) {
+  /** Starts a program. Without it, skips the test with a message. In CI, it fails. */
+  public static Process launch(ProcessBuilder builder) {
     try {
       return builder.start();
     } catch (IOException e) {
-      System.out.println("SKIPPED: a test needs minio (conda-forge: minio-server), but: " + e);
-      assertThat(System.getenv("CI")).as("CI must have minio").isNotEqualTo("true");
-      return Assumptions.abort("minio is missing");
+      String program = builder.command().get(0);
+      System.out.println("SKIPPED: a test needs " + program + " (see .ci/run), but: " + e);
+      assertThat(System.getenv("CI")).as("CI must have " + program).isNotEqualTo("true");
+      return Assumptions.abort(program + " is missing");
     }
   }
 
-  private boolean isReady() throws IOException {
-    var page =
-        (HttpURLConnection) endpoint.resolve("/minio/health/cluster").toURL().openConnection();
-    try {
-      page.setReadTimeout(5000);
-      return page.getResponseCode() == 200;
-    } finally {
-      page.disconnect();
+  /** Creates the bucket, and tries it. */
+  private boolean isReady() {
+    try (S3Client s3 = client()) {
+      if (s3.listBuckets().buckets().isEmpty()) {
+        s3.createBucket(request -> request.bucket(NAME));
+      }
+      s3.putObject(request -> request.bucket(NAME).key("ready"), RequestBody.fromString("yes"));
+      s3.deleteObject(request -> request.bucket(NAME).key("ready"));
+      return true;
     }
   }
 
-  private void createBucket() {
-    try (S3Client s3 =
-        S3Client.builder()
-            .endpointOverride(endpoint)
-            .forcePathStyle(true)
-            .region(Region.US_EAST_1)
-            .credentialsProvider(owner())
-            .build()) {
-      s3.createBucket(request -> request.bucket(URI.create(URL).getHost()));
+  /** From now on the bucket keeps the old versions of deleted objects. */
+  public void keepVersions() {
+    try (S3Client s3 = client()) {
+      s3.putBucketVersioning(
+          request ->
+              request.bucket(NAME).versioningConfiguration(versions -> versions.status("Enabled")));
     }
+  }
+
+  private S3Client client() {
+    return S3Client.builder()
+        .endpointOverride(endpoint)
+        .forcePathStyle(true)
+        .region(Region.US_EAST_1)
+        .credentialsProvider(owner())
+        .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+        .build();
   }
 
   /** Temporary keys that allow only these actions, such as {@code s3:GetObject}. */
@@ -146,7 +204,7 @@ public final class Minio implements AutoCloseable {
 
   /** The settings of a node in this process. */
   public BackupConfig config() {
-    return new BackupConfig("", false, endpoint.toString(), "", BackupConfig.defaults().timeout());
+    return ConfigLoader.readBackup(environment());
   }
 
   /** The environment of a node in another process. */

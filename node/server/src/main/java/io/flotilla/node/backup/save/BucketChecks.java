@@ -1,0 +1,321 @@
+package io.flotilla.node.backup.save;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.common.primitives.Longs;
+import io.flotilla.node.backup.format.ObjectNames;
+import io.flotilla.node.backup.format.SegmentFile;
+import io.flotilla.node.backup.save.LostSegments.Lost;
+import io.flotilla.node.core.log.EvictedPart;
+import io.flotilla.node.core.log.LogReader;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.store.Snapshot;
+import io.flotilla.proto.internal.v1.GroupSaved;
+import io.flotilla.proto.internal.v1.RoundStep;
+import io.flotilla.proto.state.v1.BackupState;
+import io.flotilla.proto.state.v1.Manifest;
+import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the objects of a Raft group that the bucket has lost. A successful upload says nothing
+ * about a lifecycle rule or a mistake that deletes the object later. There are three checks:
+ *
+ * <ul>
+ *   <li>A round may look for the manifest, the oldest segment, and the segments of some topics.
+ *   <li>After a loss, and daily, all segments are looked for.
+ *   <li>Each object is read back once in a period. The hash of its name decides when, so a new
+ *       leader continues without stored progress.
+ * </ul>
+ *
+ * <p>Thread-safe, if one thread at a time calls {@link #step}. Its methods block.
+ */
+public final class BucketChecks {
+  /** The period of reading back has this many time slots. */
+  private static final int SLOTS = 720;
+
+  /** The most names that a check holds in memory. */
+  private static final int NAMES_MAX = 20_000;
+
+  /** A round looks for segments for this long, oldest first. */
+  private static final Duration LOOKING_MAX = Duration.ofSeconds(3);
+
+  /** If that is not enough, a look for all segments must have ended within this time. */
+  private static final Duration ALL_SEEN_MAX = Duration.ofMinutes(10);
+
+  private static final int DESCRIBED_MAX = 10;
+
+  private final SaveContext context;
+  private final long raftGroup;
+  private final LeaderLog log;
+  private final LostSegments lost;
+  private volatile Manifest manifest = Manifest.getDefaultInstance();
+  private volatile String problem = "";
+  private volatile long allSeenUntilNanos;
+
+  /** Whether the next round checks the manifest, because segments were doubted. */
+  private final AtomicBoolean segmentsDoubted = new AtomicBoolean();
+
+  // Confined to the thread of step.
+  private final Deque<Runnable> reads = new ArrayDeque<>();
+  private long nextSlot;
+
+  BucketChecks(SaveContext context, long raftGroup, LeaderLog log, LostSegments lost) {
+    this.context = context;
+    this.raftGroup = raftGroup;
+    this.log = log;
+    this.lost = lost;
+    this.nextSlot = slot();
+    this.allSeenUntilNanos = context.time().nanos();
+    BackupState backup = log.image().backup();
+    if (context.time().unixMs() - backup.getLossUnixMs() < backup.getKeepMs()
+        && backup.getLossUnixMs() != 0) {
+      lost.doubt(); // The last leader may not have replaced all.
+    }
+  }
+
+  /** Why objects cannot be checked; empty if nothing is in the way. */
+  String problem() {
+    return problem;
+  }
+
+  /** Takes a round's manifest, and checks what the round asks for. Throws if a part is missing. */
+  void finished(Manifest now, RoundStep step) {
+    manifest = now;
+    if (step.getCheck() || segmentsDoubted.getAndSet(false)) {
+      String missing = lookForParts(now);
+      if (missing != null) {
+        throw new FlotillaException(ErrorReason.ERROR_REASON_BACKUP_DAMAGED, missing);
+      }
+      Set<Integer> topicIds = Set.copyOf(step.getCheckedTopicIdsList());
+      List<PartitionId> all = partitions();
+      List<PartitionId> asked = all.stream().filter(id -> topicIds.contains(id.topicId())).toList();
+      List<Lost> wanted = new ArrayList<>();
+      all.stream()
+          .flatMap(id -> segments(id, 0, 1).stream())
+          .min(Comparator.comparing(one -> one.name(raftGroup)))
+          .ifPresent(wanted::add);
+      asked.forEach(id -> wanted.addAll(segments(id, 0, Math.max(1, NAMES_MAX - wanted.size()))));
+      long endNanos = context.time().nanos() + LOOKING_MAX.toNanos();
+      BooleanSupplier inTime = () -> context.time().nanos() - endNanos < 0;
+      lookFor(wanted, inTime);
+      boolean complete = asked.isEmpty() || (wanted.size() < NAMES_MAX && inTime.getAsBoolean());
+      if (!complete && context.time().nanos() - allSeenUntilNanos >= 0) {
+        lost.doubts.compareAndSet(0, 1);
+      }
+    }
+  }
+
+  private List<PartitionId> partitions() {
+    MetadataImage image = log.image();
+    RaftGroupInfo group = image.group(raftGroup);
+    return group == null ? List.of() : image.backedUp(group);
+  }
+
+  private <T> T read(PartitionId id, Function<LogReader, T> reading) {
+    try (Snapshot snapshot = log.snapshot()) {
+      return reading.apply(new LogReader(snapshot, id));
+    }
+  }
+
+  /** The segments of an earlier run may be in another folder. */
+  private List<Lost> segments(PartitionId id, long from, int countMax) {
+    return read(
+        id,
+        reader -> {
+          PartitionState state = reader.state();
+          long end =
+              state.getBackup().getRun() == context.run()
+                  ? Long.MAX_VALUE
+                  : state.getLocalStartOffset();
+          return reader.segments().within(from, end, countMax).stream()
+              .map(one -> new Lost(id, one.toBuilder().clearBlocks().build()))
+              .toList();
+        });
+  }
+
+  /** Passes all segments on, in pages. No snapshot is open meanwhile. */
+  private void eachPage(Consumer<List<Lost>> visitor) {
+    List<Lost> page = new ArrayList<>();
+    for (PartitionId id : partitions()) {
+      for (long from = 0; page.addAll(segments(id, from, NAMES_MAX - page.size())); ) {
+        from = page.get(page.size() - 1).segment().getEndOffset();
+        if (page.size() >= NAMES_MAX) {
+          visitor.accept(page);
+          page.clear();
+        }
+      }
+    }
+    visitor.accept(page);
+  }
+
+  private List<String> partNames(Manifest of) {
+    return IntStream.range(0, of.getParts())
+        .filter(part -> !of.getAbandonedPartsList().contains(part))
+        .mapToObj(part -> ObjectNames.part(raftGroup, of.getCycle(), part))
+        .toList();
+  }
+
+  /** Says which part is missing; null if none is. */
+  private @Nullable String lookForParts(Manifest of) {
+    List<String> missing =
+        context.folder().missing(ObjectNames.group(raftGroup), partNames(of), () -> true);
+    String what = missing.isEmpty() ? null : context.folder().url(missing.get(0)) + " is missing";
+    partLost(of, what);
+    return what;
+  }
+
+  /** The collector may have deleted an earlier cycle. */
+  private void partLost(Manifest of, @Nullable String what) {
+    if (what != null && of.getCycle().equals(manifest.getCycle())) {
+      lost.addManifest(what);
+    }
+  }
+
+  private void lookFor(List<Lost> segments, BooleanSupplier inTime) {
+    Map<String, Lost> byName = new HashMap<>();
+    segments.forEach(one -> byName.put(one.name(raftGroup), one));
+    for (String name :
+        context.folder().missing(ObjectNames.group(raftGroup), byName.keySet(), inTime)) {
+      segmentLost(requireNonNull(byName.get(name)));
+    }
+  }
+
+  /** It may have been trimmed and deleted since its row was read. */
+  private void segmentLost(Lost one) {
+    if (read(one.partition(), one::isListed)) {
+      lost.add(one.partition(), one.segment());
+    }
+  }
+
+  /** Looks for all segments. Reads the one that was lost last, which may be there but damaged. */
+  public void lookForAll() {
+    String loss = log.image().backup().getLoss();
+    eachPage(
+        page -> {
+          lookFor(page, () -> true);
+          page.stream()
+              .filter(one -> !loss.isEmpty() && loss.contains(one.name(raftGroup)))
+              .forEach(this::readBack);
+        });
+    allSeenUntilNanos = context.time().nanos() + ALL_SEEN_MAX.toNanos();
+  }
+
+  /** Settles a doubt, or reads an object back. Returns whether there may be more to do. */
+  public boolean step() {
+    try {
+      int doubts = lost.doubts.get();
+      if (doubts > 0) {
+        segmentsDoubted.set(true);
+        lookForAll();
+        lost.doubts.addAndGet(-doubts);
+      } else {
+        readNext();
+      }
+      problem = "";
+      return doubts > 0 || !reads.isEmpty();
+    } catch (FlotillaException why) {
+      problem = "objects cannot be checked: " + why.getMessage();
+      throw why;
+    }
+  }
+
+  private long slot() {
+    long periodMs = context.limits().verifyEvery().toMillis();
+    return periodMs == 0 ? 0 : context.time().unixMs() / Math.max(1, periodMs / SLOTS);
+  }
+
+  /** An object that cannot be read goes last, and is tried again. */
+  private void readNext() {
+    if (reads.isEmpty() || (!problem.isEmpty() && reads.size() < DESCRIBED_MAX)) {
+      addReads();
+    }
+    Runnable next = reads.poll();
+    if (next != null) {
+      reads.add(next);
+      next.run();
+      reads.removeLast();
+    }
+  }
+
+  /** Queues the objects of the slots that have ended. A backlog is taken in several turns. */
+  private void addReads() {
+    long now = slot();
+    long first = Longs.constrainToRange(nextSlot, now - SLOTS, now);
+    long count = Math.min(now - first, SLOTS / 10);
+    if (count > 0) {
+      Predicate<String> due = name -> Math.floorMod(name.hashCode() - first, SLOTS) < count;
+      Manifest of = manifest;
+      partNames(of).stream()
+          .filter(due)
+          .forEach(name -> reads.add(() -> partLost(of, context.folder().damageOf(name))));
+      eachPage(
+          page ->
+              page.stream()
+                  .filter(one -> due.test(one.name(raftGroup)))
+                  .forEach(one -> reads.add(() -> readBack(one))));
+    }
+    nextSlot = first + count;
+  }
+
+  private void readBack(Lost one) {
+    if (read(one.partition(), one::isListed)
+        && context.folder().damageOf(one.name(raftGroup)) != null) {
+      segmentLost(one);
+    }
+  }
+
+  /** Adds what is lost to the result of a step. */
+  void report(GroupSaved.Builder saved) {
+    Set<Integer> damaged = new TreeSet<>();
+    if (lost.isDoubted()) {
+      partitions().forEach(id -> damaged.add(id.topicId()));
+    }
+    List<Lost> all = lost.all();
+    Set<Integer> unrepairable = new TreeSet<>();
+    Map<PartitionId, PartitionState> states = new HashMap<>();
+    for (Lost one : all) {
+      PartitionState state =
+          states.computeIfAbsent(one.partition(), id -> read(id, LogReader::state));
+      damaged.add(one.partition().topicId());
+      if (EvictedPart.contains(state, one.segment().getEndOffset() - 1)) {
+        unrepairable.add(one.partition().topicId());
+      }
+    }
+    all.stream().limit(DESCRIBED_MAX).map(this::describe).forEach(saved::addLostSegments);
+    Lost segment = lost.newSegment.getAndSet(null);
+    String part = lost.newManifest.getAndSet("");
+    saved
+        .addAllDamagedTopicIds(damaged)
+        .addAllUnrepairableTopicIds(unrepairable)
+        .setLoss(segment == null ? part : describe(segment));
+  }
+
+  private String describe(Lost one) {
+    return "%s, with %s of %s"
+        .formatted(
+            context.folder().url(one.name(raftGroup)),
+            SegmentFile.offsets(one.segment().getFirstOffset(), one.segment().getEndOffset()),
+            log.image().nameOf(one.partition()));
+  }
+}

@@ -53,11 +53,22 @@ final class Campaign {
   /** The same when nodes restart often or are many, so that the load does not overload them. */
   private static final long LONG_PAUSE_MS = 150;
 
-  /** Minimum of acknowledged events before the faults, and again after them. */
-  private static final int SOME = 500;
+  /**
+   * What a run must have.
+   *
+   * @param events acknowledged before the faults, and again after them
+   * @param tick between two writes to the tiered topic, and between two scheduled events
+   */
+  private record Demands(int faultsMin, int events, Duration tick) {
+    static final Demands USUAL = new Demands(1, 500, Duration.ofMillis(250));
+
+    /** Most runs have no fault, and the soak test's own load needs the processors. */
+    static final Demands SOAK = new Demands(0, 100, Duration.ofSeconds(1));
+  }
 
   private final TestCluster cluster;
   private final Path reports;
+  private final Demands demands;
   private final KillTimes kills = new KillTimes();
   private final @Nullable CampaignBackup backup;
 
@@ -98,7 +109,22 @@ final class Campaign {
    * @param bucket null for no backup; otherwise see {@link CampaignBackup#prepare}
    */
   Campaign(TestCluster cluster, Path reports, @Nullable TestBucket bucket) {
-    this.backup = bucket == null ? null : new CampaignBackup(cluster, bucket);
+    this(
+        bucket == null ? null : new CampaignBackup(cluster, bucket),
+        cluster,
+        reports,
+        Demands.USUAL);
+  }
+
+  /** For the soak test. */
+  Campaign(CampaignBackup backup, Path reports) {
+    this(backup, backup.cluster(), reports, Demands.SOAK);
+  }
+
+  private Campaign(
+      @Nullable CampaignBackup backup, TestCluster cluster, Path reports, Demands demands) {
+    this.backup = backup;
+    this.demands = demands;
     this.cluster = cluster;
     this.reports = reports;
     try {
@@ -141,7 +167,8 @@ final class Campaign {
         });
   }
 
-  private Outcome run(String name, long seed, long pause, boolean calms, Consumer<Stage> rounds) {
+  /** Runs any rounds. Each client pauses for so many milliseconds between two steps. */
+  Outcome run(String name, long seed, long pause, boolean calms, Consumer<Stage> rounds) {
     String topic = name.toLowerCase(Locale.ROOT) + "-" + ++runs;
     System.out.printf("%s: seed=%d on %d nodes%n", name, seed, cluster.size());
     Random random = new Random(seed);
@@ -154,8 +181,11 @@ final class Campaign {
     FullLoad load = FullLoad.start(cluster, target, random.nextLong());
     try (load;
         TieredLoad tiered =
-            backup == null ? null : new TieredLoad(cluster, topic + "-tiered", seed);
-        JobLoad jobs = backup == null ? null : new JobLoad(cluster, topic + "-jobs", seed)) {
+            backup == null
+                ? null
+                : new TieredLoad(cluster, topic + "-tiered", demands.tick(), seed);
+        JobLoad jobs =
+            backup == null ? null : new JobLoad(cluster, topic + "-jobs", demands.tick(), seed)) {
       TestBucket bucket = backup == null ? null : backup.bucket();
       Stage stage = new Stage(cluster, load, topic, PARTITIONS, random, kills, calms, bucket);
       List<Violation> stuck = new ArrayList<>();
@@ -197,10 +227,15 @@ final class Campaign {
 
   /** Destroys the cluster, restores it on so many new nodes, and checks the last scenario again. */
   List<Violation> loseAllAndRestore(int nodes) {
+    return loseAllAndRestore(nodes, restored -> {});
+  }
+
+  List<Violation> loseAllAndRestore(int nodes, Consumer<TestCluster> furtherCheck) {
     if (last.isEmpty()) {
       return List.of(new Violation(Invariant.GOES_ON, "void: the last scenario has not ended"));
     }
-    List<Violation> violations = Objects.requireNonNull(backup).loseAllAndRestore(last, nodes);
+    List<Violation> violations =
+        Objects.requireNonNull(backup).loseAllAndRestore(last, nodes, furtherCheck);
     System.out.printf(
         "all nodes lost, restored on %d: %s%n",
         nodes, violations.isEmpty() ? "sound" : "BROKEN " + violations);
@@ -208,15 +243,15 @@ final class Campaign {
   }
 
   /** Returns how long the cluster took to recover fully. */
-  private static Duration hurt(
+  private Duration hurt(
       Consumer<Stage> rounds,
       FullLoad load,
       @Nullable TieredLoad tiered,
       @Nullable JobLoad jobs,
       Stage stage) {
-    load.awaitAcknowledged(SOME, SOON);
+    load.awaitAcknowledged(demands.events(), SOON);
     rounds.accept(stage);
-    load.awaitAcknowledged(SOME, SOON);
+    load.awaitAcknowledged(demands.events(), SOON);
     long healed = System.nanoTime();
     load.stopWriting();
     if (tiered != null) {
@@ -255,7 +290,7 @@ final class Campaign {
     List<Violation> violations = new ArrayList<>(stuck);
     violations.addAll(Checker.check(history));
     long told = history.acknowledged();
-    if (fired == 0 || told < 2 * SOME) {
+    if (fired < demands.faultsMin() || told < 2L * demands.events()) {
       violations.add(
           new Violation(
               Invariant.GOES_ON, "void: " + fired + " faults, " + told + " acknowledged"));
@@ -274,7 +309,7 @@ final class Campaign {
   }
 
   private void delete(String topic) {
-    try (FlotillaClient client = FlotillaClient.connect(cluster.servers())) {
+    try (FlotillaClient client = cluster.login().client()) {
       client.admin().deleteTopic(topic);
     }
   }

@@ -27,18 +27,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
  * The backup of a campaign's cluster. Its window is so short that new cycles, rewrites and the
  * collector meet the faults. Confined to the test's thread.
  */
-record CampaignBackup(TestCluster cluster, TestBucket bucket) {
+record CampaignBackup(TestCluster cluster, TestBucket bucket, Duration keep, Duration interval) {
   private static final Duration KEEP = Duration.ofSeconds(20);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   /** Besides those that the checks ask for. */
   private static final int POINTS_MIN = 3;
+
+  CampaignBackup(TestCluster cluster, TestBucket bucket) {
+    this(cluster, bucket, KEEP, INTERVAL);
+  }
 
   /** Prepares a cluster that is not started yet. */
   static TestCluster prepare(TestCluster cluster, TestBucket bucket) {
@@ -46,7 +51,7 @@ record CampaignBackup(TestCluster cluster, TestBucket bucket) {
   }
 
   private <T> T ask(Function<Admin, T> question) {
-    try (FlotillaClient client = FlotillaClient.connect(cluster.servers())) {
+    try (FlotillaClient client = cluster.login().client()) {
       return question.apply(client.admin());
     }
   }
@@ -55,14 +60,14 @@ record CampaignBackup(TestCluster cluster, TestBucket bucket) {
   BackupPoint begin() {
     return ask(
         admin -> {
-          admin.backups().start(bucket.url(), KEEP, INTERVAL);
+          admin.backups().start(bucket.url(), keep, interval);
           return admin.backups().backUpNow(Campaign.SOON);
         });
   }
 
   /** For a healed cluster: the backup has gone on since that point, and lacks nothing. */
   void check(BackupPoint first, long acknowledged) {
-    try (FlotillaClient client = FlotillaClient.connect(cluster.servers())) {
+    try (FlotillaClient client = cluster.login().client()) {
       Backups backups = client.admin().backups();
       BackupPoint last = backups.backUpNow(Campaign.SOON);
       long points = number(last) - number(first) - 1;
@@ -92,7 +97,8 @@ record CampaignBackup(TestCluster cluster, TestBucket bucket) {
    * Destroys all nodes, and restores the cluster on new ones. Their replicas join the histories of
    * these topics, which are then checked again.
    */
-  List<Violation> loseAllAndRestore(Map<String, History> histories, int nodes) {
+  List<Violation> loseAllAndRestore(
+      Map<String, History> histories, int nodes, Consumer<TestCluster> furtherCheck) {
     Map<String, Long> committed = ask(admin -> committed(admin, histories.keySet()));
     assertThat(committed).as("committed offsets").isNotEmpty();
     ask(admin -> admin.backups().backUpNow(Campaign.SOON));
@@ -103,6 +109,7 @@ record CampaignBackup(TestCluster cluster, TestBucket bucket) {
         FlotillaClient client = FlotillaClient.connect(next.servers())) {
       new Restoring(client.admin().backups(), Campaign.SOON.multipliedBy(2)).cluster(bucket.url());
       next.awaitCaughtUp();
+      furtherCheck.accept(next);
       histories.forEach(
           (topic, history) -> {
             ReplicaDump.recordRestored(next::wire, topic, history);

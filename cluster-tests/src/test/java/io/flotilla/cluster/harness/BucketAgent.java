@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -26,6 +27,8 @@ public final class BucketAgent {
 
   private static final Duration SLOW_GET = Duration.ofMillis(30);
   private static final long LOOK_NANOS = 20_000_000;
+  private static final long LINE_NANOS_PER_BYTE = 400;
+  private static final int PIECE_BYTES = 128 << 10;
 
   /** What is wrong with the bucket. */
   public enum Fault {
@@ -41,10 +44,13 @@ public final class BucketAgent {
     /** An empty folder is in its place. */
     NOT_MOUNTED,
     /** A download takes 30 ms longer, as from S3. */
-    SLOW
+    SLOW,
+    /** All uploads of a node share 2.5 MB/s. */
+    THIN_LINE
   }
 
   private final Path folder;
+  private final AtomicLong lineFreeNanos = new AtomicLong(System.nanoTime());
 
   private BucketAgent(Path folder) {
     this.folder = folder;
@@ -59,6 +65,7 @@ public final class BucketAgent {
             kind == FaultyBucket.Kind.GET && !isMarker(name) && agent.fault() == Fault.SLOW,
         SLOW_GET);
     bucket.fail(agent::fails);
+    bucket.beforeUpload(agent::awaitLine);
     bucket.loseAnswers(
         (kind, name) ->
             FaultyBucket.WRITES.test(kind, name)
@@ -85,6 +92,15 @@ public final class BucketAgent {
     return now == Fault.DOWN
         || now == Fault.HANGS
         || (now == Fault.FULL && kind == FaultyBucket.Kind.PUT);
+  }
+
+  /** Takes the line in pieces, so that a small upload does not wait for a large one to end. */
+  private void awaitLine(int bytes) {
+    for (int left = bytes; left > 0 && fault() == Fault.THIN_LINE; left -= PIECE_BYTES) {
+      long nanos = Math.min(left, PIECE_BYTES) * LINE_NANOS_PER_BYTE;
+      long sent = lineFreeNanos.updateAndGet(free -> Math.max(free, System.nanoTime()) + nanos);
+      LockSupport.parkNanos(sent - System.nanoTime());
+    }
   }
 
   private Fault fault() {

@@ -35,8 +35,14 @@ final class ClusterView {
   /** How long a cluster may take to form, elect, or catch up on a slow machine. */
   private Duration settleMax = Duration.ofMinutes(2);
 
+  private List<String> busyTopics = List.of();
+
   ClusterView(TestCluster cluster) {
     this.cluster = cluster;
+  }
+
+  void ignore(List<String> topics) {
+    busyTopics = topics;
   }
 
   void settleWithin(Duration atMost) {
@@ -157,6 +163,7 @@ final class ClusterView {
           Map<String, List<Replica>> partitions =
               describe().getReplicasList().stream()
                   .filter(replica -> running.contains(replica.getNodeId()))
+                  .filter(replica -> !busyTopics.contains(replica.getTopic()))
                   .collect(Collectors.groupingBy(r -> r.getTopic() + "-" + r.getPartition()));
           return partitions.values().stream().allMatch(ClusterView::agree);
         });

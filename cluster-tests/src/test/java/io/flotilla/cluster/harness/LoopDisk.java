@@ -19,6 +19,8 @@ public final class LoopDisk implements AutoCloseable {
   private static final String BALLAST = "ballast";
   private static final int BLOCK = 1 << 20;
   private static final int FILLS_MAX = 20;
+  private static final int SECTOR = 512;
+  private static final int WRITTEN_SECTORS = 6;
 
   private final Path image;
   private final Path folder;
@@ -152,6 +154,26 @@ public final class LoopDisk implements AutoCloseable {
   public long freeBytes() {
     try {
       return Files.getFileStore(folder).getUsableSpace();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** The used share of its space, as df shows it. */
+  public double usedPercent() {
+    return 100.0 * usedBytes() / (usedBytes() + freeBytes());
+  }
+
+  public long usedBytes() {
+    return folder.toFile().getTotalSpace() - folder.toFile().getFreeSpace();
+  }
+
+  /** A counter of the bytes written to the device. It includes the file system's journal. */
+  public long writtenBytes() {
+    try {
+      Path device = Path.of(Files.getFileStore(folder).name()).getFileName();
+      String counters = Files.readString(Path.of("/sys/block/" + device + "/stat"));
+      return SECTOR * Long.parseLong(counters.strip().split(" +", -1)[WRITTEN_SECTORS]);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -13,6 +13,7 @@ import java.util.List;
 public final class ReadyPage {
   private static final Duration RESPONSE_MAX = Duration.ofSeconds(5);
   private static final Duration READY_MAX = Duration.ofMinutes(2);
+  private static final HttpClient CLIENT = HttpClient.newHttpClient();
 
   private ReadyPage() {}
 
@@ -29,8 +30,7 @@ public final class ReadyPage {
     URI uri = URI.create("http://127.0.0.1:" + cluster.httpPort(node) + "/ready");
     HttpRequest request = HttpRequest.newBuilder(uri).timeout(RESPONSE_MAX).build();
     try {
-      HttpResponse<String> response =
-          HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
+      HttpResponse<String> response = CLIENT.send(request, HttpResponse.BodyHandlers.ofString());
       return response.statusCode() == HttpURLConnection.HTTP_OK
           ? List.of()
           : List.of(response.body().strip());

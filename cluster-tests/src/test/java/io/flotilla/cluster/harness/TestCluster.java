@@ -35,6 +35,7 @@ public final class TestCluster
   private final Map<Integer, Wire> wires = new LinkedHashMap<>();
   private final Thread reaper = new Thread(this::reap, "cluster-reaper");
   private final ClusterView view = new ClusterView(this);
+  private final Login login = new Login(this);
   private Machines.Wanted wanted = Machines.Wanted.PLAIN;
   private @Nullable Machines machines;
   private List<Integer> httpPorts = List.of();
@@ -84,6 +85,12 @@ public final class TestCluster
   /** Sets the timeout to form, elect or catch up. The default is two minutes. */
   public TestCluster settlingWithin(Duration atMost) {
     view.settleWithin(atMost);
+    return this;
+  }
+
+  /** {@link #awaitCaughtUp} leaves out these topics, because their writers never pause. */
+  public TestCluster withBusyTopics(List<String> topics) {
+    view.ignore(topics);
     return this;
   }
 
@@ -248,6 +255,10 @@ public final class TestCluster
   /** Addresses of all nodes, for clients. */
   public String servers() {
     return ids().map(this::server).collect(Collectors.joining(","));
+  }
+
+  public Login login() {
+    return login;
   }
 
   public boolean hasKafka() {

@@ -32,6 +32,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * Generated stubs on one connection to one address, without any of the Java client's logic. Shows
@@ -69,6 +70,10 @@ public final class Wire implements AutoCloseable {
   /** Connects to a TLS node as an administrator. */
   public static Wire to(String host, int port, Path clusterFile) throws IOException {
     ClusterFile cluster = ClusterFile.read(clusterFile);
+    return to(host, port, cluster, () -> cluster.adminToken("test", Instant.now()));
+  }
+
+  static Wire to(String host, int port, ClusterFile cluster, Supplier<String> tokens) {
     ClientInterceptor newToken =
         new ClientInterceptor() {
           @Override
@@ -77,7 +82,7 @@ public final class Wire implements AutoCloseable {
             Metadata token = new Metadata();
             token.put(
                 Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
-                "Bearer " + cluster.adminToken("test", Instant.now()));
+                "Bearer " + tokens.get());
             return MetadataUtils.newAttachHeadersInterceptor(token)
                 .interceptCall(method, options, next);
           }
@@ -86,6 +91,7 @@ public final class Wire implements AutoCloseable {
         Grpc.newChannelBuilder(
                 host + ":" + port,
                 TlsChannelCredentials.newBuilder().trustManager(cluster.trust()).build())
+            .maxInboundMessageSize(INBOUND_BYTES_MAX)
             .intercept(newToken)
             .build());
   }

@@ -39,12 +39,15 @@ public final class Scrape {
   }
 
   /** Of one node. */
-  static Scrape of(TestCluster cluster, int node, String path) {
+  public static Scrape of(TestCluster cluster, int node, String path) {
     URI uri = URI.create("http://127.0.0.1:" + cluster.httpPort(node) + path);
+    HttpRequest.Builder request = HttpRequest.newBuilder(uri).timeout(CALL_MAX);
+    cluster
+        .login()
+        .metricsToken()
+        .ifPresent(token -> request.header("Authorization", "Bearer " + token));
     try {
-      HttpResponse<String> response =
-          CLIENT.send(
-              HttpRequest.newBuilder(uri).timeout(CALL_MAX).build(), BodyHandlers.ofString());
+      HttpResponse<String> response = CLIENT.send(request.build(), BodyHandlers.ofString());
       assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
       Scrape scrape = new Scrape();
       response.body().lines().filter(line -> !line.startsWith("#")).forEach(scrape::read);
@@ -94,7 +97,7 @@ public final class Scrape {
         .toList();
   }
 
-  double sum(String name, String... labels) {
+  public double sum(String name, String... labels) {
     return of(name, labels).stream().mapToDouble(Series::value).sum();
   }
 

@@ -42,12 +42,7 @@ abstract class Client implements AutoCloseable {
   Client(TestCluster cluster, String name, long seed, long pauseMillis) {
     this.random = new Random(seed);
     this.pauseMillis = pauseMillis;
-    this.wires =
-        cluster
-            .ids()
-            .map(cluster::node)
-            .map(node -> Wire.to(node.host(), node.clientPort()))
-            .toList();
+    this.wires = cluster.ids().map(cluster.login()::wire).toList();
     this.thread = new Thread(this::run, name);
     thread.setDaemon(true);
   }

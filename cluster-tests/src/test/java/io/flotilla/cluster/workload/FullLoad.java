@@ -47,7 +47,7 @@ public final class FullLoad implements AutoCloseable {
     this.group = target.topic() + "-group";
     this.workload =
         Workload.start(
-            cluster.servers(),
+            cluster.login()::client,
             target.topic(),
             CLIENT_WRITERS,
             Duration.ofMillis(target.pauseMillis()),

@@ -41,7 +41,7 @@ final class JavaWorker extends Client implements WorkListener {
     this.jobs = jobs;
     this.name = name;
     this.hangs = hangs;
-    this.client = FlotillaClient.connect(cluster.servers());
+    this.client = cluster.login().client();
     WorkOptions usual =
         WorkOptions.of(jobs.group, jobs.topic)
             .clientId(name)

@@ -25,7 +25,6 @@ import java.util.stream.Stream;
  */
 public final class JobLoad implements AutoCloseable {
   private static final int PARTITIONS = 3;
-  private static final Duration TICK = Duration.ofMillis(500);
   private static final Duration SETTLE_MAX = Duration.ofSeconds(60);
 
   private final TestCluster cluster;
@@ -37,15 +36,16 @@ public final class JobLoad implements AutoCloseable {
   private final List<JavaWorker> workers;
 
   /** Creates the topic and its dead-letter topic, and starts the clients. */
-  public JobLoad(TestCluster cluster, String topic, long seed) {
+  public JobLoad(TestCluster cluster, String topic, Duration tick, long seed) {
     Random random = new Random(seed);
     this.cluster = cluster;
     this.jobs = new Jobs(topic);
     cluster.createTopic(topic, PARTITIONS);
     cluster.createTopic(jobs.deadLetterTopic, 1);
-    client = FlotillaClient.connect(cluster.servers());
-    writer = Workload.start(cluster.servers(), topic, 1, TICK, random.nextLong());
-    scheduler = new ScheduleWriter(cluster, topic, random.nextLong());
+    client = cluster.login().client();
+    writer =
+        Workload.start(cluster.login()::client, topic, 1, tick.multipliedBy(2), random.nextLong());
+    scheduler = new ScheduleWriter(cluster, topic, tick, random.nextLong());
     doomed = new DoomedWorker(cluster, jobs, random.nextLong());
     workers =
         IntStream.rangeClosed(1, 3)

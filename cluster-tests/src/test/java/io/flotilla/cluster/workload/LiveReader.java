@@ -31,8 +31,8 @@ final class LiveReader implements AutoCloseable {
   private CompletableFuture<Void> reading = CompletableFuture.completedFuture(null);
   private volatile boolean stopped;
 
-  LiveReader(String servers, String topic, History history) {
-    this.client = FlotillaClient.connect(servers);
+  LiveReader(FlotillaClient client, String topic, History history) {
+    this.client = client;
     this.topic = topic;
     this.history = history;
   }

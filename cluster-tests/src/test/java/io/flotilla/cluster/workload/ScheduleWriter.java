@@ -10,6 +10,7 @@ import io.flotilla.proto.v1.ScheduleEventRequest;
 import io.flotilla.proto.v1.ScheduleServiceGrpc;
 import io.flotilla.proto.v1.ScheduleStatus;
 import io.grpc.StatusRuntimeException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -30,8 +31,8 @@ final class ScheduleWriter extends Client {
   private final List<Planned> planned = new ArrayList<>();
   private final List<Call> calls = new ArrayList<>();
 
-  ScheduleWriter(TestCluster cluster, String topic, long seed) {
-    super(cluster, "schedule writer", seed, 250);
+  ScheduleWriter(TestCluster cluster, String topic, Duration tick, long seed) {
+    super(cluster, "schedule writer", seed, tick.toMillis());
     this.topic = topic;
   }
 

@@ -19,7 +19,6 @@ import java.util.List;
  */
 public final class TieredLoad implements AutoCloseable {
   private static final int PARTITIONS = 2;
-  private static final Duration TICK = Duration.ofMillis(250);
   private static final long REREAD_PAUSE_MS = 2_000;
   private static final Duration EVICT_MAX = Duration.ofSeconds(60);
 
@@ -28,7 +27,7 @@ public final class TieredLoad implements AutoCloseable {
   private final Rereader rereader;
 
   /** Creates the topic, and starts its clients. */
-  public TieredLoad(TestCluster cluster, String topic, long seed) {
+  public TieredLoad(TestCluster cluster, String topic, Duration tick, long seed) {
     this.cluster = cluster;
     var unused =
         cluster
@@ -40,7 +39,7 @@ public final class TieredLoad implements AutoCloseable {
                     .setPartitions(PARTITIONS)
                     .setSettings(TopicSettings.newBuilder().setLocalMs(0))
                     .build());
-    workload = Workload.start(cluster.servers(), topic, 1, TICK, seed);
+    workload = Workload.start(cluster.login()::client, topic, 1, tick, seed);
     rereader = new Rereader(seed);
     rereader.start();
   }

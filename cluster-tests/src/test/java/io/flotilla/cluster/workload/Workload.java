@@ -24,6 +24,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -62,14 +63,14 @@ public final class Workload implements AutoCloseable {
   private final LiveReader reader;
   private @Nullable Writer large;
 
-  private Workload(String servers, String topic, int writerCount, long seed) {
+  private Workload(Supplier<FlotillaClient> connect, String topic, int writerCount, long seed) {
     System.out.printf("workload on %s: writers=%d seed=%d%n", topic, writerCount, seed);
     this.topic = topic;
     this.random = new Random(seed);
     this.pace = Executors.newScheduledThreadPool(writerCount);
-    this.reader = new LiveReader(servers, topic, history);
+    this.reader = new LiveReader(connect.get(), topic, history);
     for (int id = 1; id <= writerCount; id++) {
-      FlotillaClient client = FlotillaClient.connect(servers);
+      FlotillaClient client = connect.get();
       clients.add(client);
       writers.add(new Writer(id, client.producer(ProducerOptions.defaults())));
     }
@@ -77,18 +78,19 @@ public final class Workload implements AutoCloseable {
 
   /** Begins to write, 500 events a second for each writer, and to read. */
   public static Workload start(String servers, String topic, int writerCount, long seed) {
-    return new Workload(servers, topic, writerCount, seed)
+    return new Workload(() -> FlotillaClient.connect(servers), topic, writerCount, seed)
         .begin(TICK.multipliedBy(TICKS_AT_ONCE), EVENTS_PER_TICK * TICKS_AT_ONCE);
   }
 
   /** The same with requests almost always in flight, even outside nightly runs. */
   public static Workload startDense(String servers, String topic, int writerCount, long seed) {
-    return start(servers, topic, writerCount, TICK, seed);
+    return start(() -> FlotillaClient.connect(servers), topic, writerCount, TICK, seed);
   }
 
   /** Begins to write, some events at each tick, and to read. */
-  static Workload start(String servers, String topic, int writerCount, Duration tick, long seed) {
-    return new Workload(servers, topic, writerCount, seed).begin(tick, EVENTS_PER_TICK);
+  static Workload start(
+      Supplier<FlotillaClient> connect, String topic, int writerCount, Duration tick, long seed) {
+    return new Workload(connect, topic, writerCount, seed).begin(tick, EVENTS_PER_TICK);
   }
 
   private Workload begin(Duration tick, int events) {

@@ -3,11 +3,13 @@ package io.flotilla.nodes.backup;
 import static io.flotilla.nodes.backup.BackedCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.util.concurrent.RateLimiter;
 import io.flotilla.node.bucket.FaultyBucket;
 import io.flotilla.proto.v1.Backup;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,7 +38,9 @@ class SlowLineTest {
       source.publishLarge("busy", EVENTS);
       source.commit("readers", "busy", EVENTS);
       source.publish("quiet", "a", "b");
-      bucket.limit(6 << 20);
+      RateLimiter line = RateLimiter.create(96); // Pieces of 64 KiB: 6 MiB/s.
+      bucket.beforeUpload(
+          bytes -> IntStream.range(0, bytes >> 16).forEach(piece -> line.acquire()));
 
       source.start(url, Duration.ofDays(7));
       Backup behind = eventually(source::status, one -> one.getBehindCount() > 0);
@@ -54,6 +58,7 @@ class SlowLineTest {
       assertThat(target.values("quiet")).containsExactly("0=a", "1=b");
       assertThat(behind.getBehind(0).getWhy()).contains("has reached");
 
+      line.setRate(Double.POSITIVE_INFINITY);
       bucket.heal();
       source.now();
       assertThat(source.verify()).isEmpty();

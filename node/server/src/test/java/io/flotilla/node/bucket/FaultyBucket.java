@@ -1,6 +1,5 @@
 package io.flotilla.node.bucket;
 
-import com.google.common.util.concurrent.RateLimiter;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.model.FlotillaException;
 import java.nio.file.Path;
@@ -14,6 +13,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
+import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -46,8 +46,7 @@ public final class FaultyBucket implements Bucket, AutoCloseable {
   private final List<Delay> delays = new CopyOnWriteArrayList<>();
   private final Map<Kind, Long> counts = new ConcurrentHashMap<>();
   private final AtomicInteger waiting = new AtomicInteger();
-
-  private final RateLimiter line = RateLimiter.create(Double.POSITIVE_INFINITY);
+  private volatile IntConsumer beforeUpload = bytes -> {};
 
   public FaultyBucket(Bucket real) {
     this.real = real;
@@ -84,14 +83,13 @@ public final class FaultyBucket implements Bucket, AutoCloseable {
     delays.add(new Delay(requests, time, new CountDownLatch(1)));
   }
 
-  /** All uploads share a line of this speed. */
-  public void limit(long bytesASecond) {
-    line.setRate((double) bytesASecond);
+  /** The action gets the size of each upload, and may block it. {@link #heal} keeps it. */
+  public void beforeUpload(IntConsumer action) {
+    beforeUpload = action;
   }
 
   /** Ends all faults, and releases the requests that wait. */
   public void heal() {
-    line.setRate(Double.POSITIVE_INFINITY);
     failing.clear();
     unanswered.clear();
     for (Delay delay : List.copyOf(delays)) {
@@ -130,9 +128,7 @@ public final class FaultyBucket implements Bucket, AutoCloseable {
   @Override
   public void put(String name, ByteString content) {
     before(Kind.PUT, name);
-    for (int left = content.size(); left > 0; left -= 64 << 10) {
-      line.acquire(Math.min(left, 64 << 10));
-    }
+    beforeUpload.accept(content.size());
     real.put(name, content);
     failIf(unanswered, Kind.PUT, name);
   }

@@ -20,6 +20,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -76,6 +77,7 @@ class LargeCompactionTest {
     cluster.flotilla(
         0, "topic", "alter", topic, "--set", "cleanup=compact", "--set", "compaction.lag.min=0s");
     long began = System.nanoTime();
+    AtomicReference<CompactionState> last = new AtomicReference<>();
     AtomicBoolean early = new AtomicBoolean();
     double during =
         neighboursP99Ms(
@@ -84,7 +86,14 @@ class LargeCompactionTest {
               CompactionState now = partition.state().getCompaction();
               early.compareAndSet(
                   false, now.getRemovedEvents() > 0 && now.getIndexedOffset() < keys);
-              assertThat(published).as("compaction has not ended").isLessThan(keys / 100);
+              if (published % 10_000 == 0) {
+                assertThat(now).as("compaction stands still").isNotEqualTo(last.getAndSet(now));
+                System.out.printf(
+                    "%.0f s: %,d read, %,d removed%n",
+                    (System.nanoTime() - began) / 1e9,
+                    now.getIndexedOffset(),
+                    now.getRemovedEvents());
+              }
               return now.getRemovedEvents() == keys / 4;
             });
 

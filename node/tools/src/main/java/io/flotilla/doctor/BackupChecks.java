@@ -92,7 +92,7 @@ public final class BackupChecks {
     BackupStatus.NextKeep next = status.nextKeep();
     if (next != null) {
       found.warn(
-          "the backup's window shrinks from %s to %s at %s; to cancel that, see flotilla backup status"
+          "the backup's window shrinks from %s to %s at %s; see flotilla backup status"
               .formatted(
                   DisplayFormat.span(status.keep()), DisplayFormat.span(next.keep()), next.from()));
     }

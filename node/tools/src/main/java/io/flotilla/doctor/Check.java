@@ -110,7 +110,7 @@ public enum Check {
           + " by itself. More: docs/operating/backup.md"),
   BACKUP_DAMAGED(
       "BackupDamaged",
-      false,
+      true,
       "find what deletes objects, put them back, and check with flotilla backup verify. If a"
           + " copy of this cluster"
           + " has written: stop it, then flotilla backup accept"),

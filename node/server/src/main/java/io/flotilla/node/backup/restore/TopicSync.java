@@ -96,8 +96,8 @@ record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreC
         reduced.add(topic.toBuilder().setReplicationFactor(1).build());
         errors.remove(topic.getName());
         warn(
-            ("topic %s has one replica, because most nodes are down. When they are back: flotilla topic"
-                    + " alter %1$s --replicas %d")
+            ("topic %s has one replica, because most nodes are down. When they are back:"
+                    + " flotilla topic alter %1$s --replicas %d")
                 .formatted(topic.getName(), topic.getReplicationFactor()));
       }
     }

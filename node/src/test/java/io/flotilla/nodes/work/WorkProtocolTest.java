@@ -372,6 +372,12 @@ class WorkProtocolTest extends WorkFixture {
   @Test
   void aGroupThatStartsAtTheEndGetsLaterEventsAndAllOfNewTopics() {
     publishKeyed("a1");
+    // The end is taken at the time that the nodes agree on, which lags. A retry shows it has
+    // passed.
+    try (StubWorker other = worker(join().setGroup(group + "-other").setMinBackoffMs(500))) {
+      other.nack(other.next("a1"), "not yet");
+      other.ack(other.next("a1"));
+    }
     String later = group + "-later";
     try (StubWorker worker =
         worker(join().addTopics(later).setStart(from(StartFrom.START_FROM_LATEST)))) {

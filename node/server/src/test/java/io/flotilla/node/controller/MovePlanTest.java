@@ -197,10 +197,13 @@ class MovePlanTest {
       assertThat(sum(node, use -> (long) use.written())).isBetween(10_000_000L, 15_100_000L);
       assertThat(held(node)).isBetween(8, 12);
     }
+    Map<Long, RaftGroupTraffic.Use> usual = new TreeMap<>(uses);
     int moved = 0;
     for (int minute = 0; minute < 60; minute++) { // Rates are never the same twice.
-      uses.replaceAll(
-          (group, use) -> new RaftGroupTraffic.Use(use.stored(), use.written() * noise(random)));
+      usual.forEach(
+          (group, use) ->
+              uses.put(
+                  group, new RaftGroupTraffic.Use(use.stored(), use.written() * noise(random))));
       moved += settle(random);
     }
     assertThat(moved).as("moves for small changes within an hour").isLessThan(3);

@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * Compacts the partitions that this node leads, when compaction is due. All partitions of a Raft
  * group wait while it applies a step. So a group runs one step at a time, and its partitions take
  * turns. A step is sized to take about as long as a commit, and steps take half of the group's time
- * at most. After a leader change, the new leader resumes an unfinished compaction. Thread-safe.
+ * at most. A slower follower could fall behind for ever at that pace, so they take an eighth while
+ * one lags. After a leader change, the new leader resumes an unfinished compaction. Thread-safe.
  */
 final class Compactor {
   private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
@@ -34,6 +35,8 @@ final class Compactor {
 
   private static final int STEP_BYTES_MIN = 16 << 10;
   private static final int STEP_BYTES_MAX = 1 << 20;
+  private static final int LAGGING_REST_FACTOR = 7;
+  private static final Duration HELD_PAUSE = Duration.ofSeconds(1);
 
   /** A partition that is being compacted. */
   private static final class Job {
@@ -108,11 +111,20 @@ final class Compactor {
   private synchronized void step(GroupCommitter group) {
     Deque<Job> jobs = requireNonNull(waiting.get(group));
     jobs.removeIf(job -> !job.equals(running.get(job.partition.id())));
-    Job job = jobs.poll();
-    if (job == null) {
+    if (jobs.isEmpty()) {
       waiting.remove(group);
       return;
     }
+    Job job =
+        jobs.stream()
+            .filter(one -> !one.partition.cleanup().isCompactionHeld())
+            .findFirst()
+            .orElse(null);
+    if (job == null) { // They stay, and count as backlog.
+      var unused = thread.after(HELD_PAUSE, () -> step(group));
+      return;
+    }
+    jobs.remove(job);
     job.step.setSmall(featureLevel.getAsInt() >= SMALL_STEPS_LEVEL);
     long beganNanos = System.nanoTime();
     var unused =
@@ -141,7 +153,8 @@ final class Compactor {
       running.remove(job.partition.id(), job);
       log.add(job.topic, job.partition.id(), job.round.removedEvents());
     }
-    return Duration.ofNanos(Math.max(0, applyNanos - commitNanos));
+    int restFactor = job.partition.replica().hasLaggingFollower() ? LAGGING_REST_FACTOR : 1;
+    return Duration.ofNanos(Math.max(0, restFactor * applyNanos - commitNanos));
   }
 
   private Duration interrupted(Job job, Throwable fault) {

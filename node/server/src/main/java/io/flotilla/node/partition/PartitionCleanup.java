@@ -68,12 +68,16 @@ public final class PartitionCleanup {
     heldUntilNanos = System.nanoTime() + (hold ? HOLD_MAX.toNanos() : 0);
   }
 
+  boolean isCompactionHeld() {
+    return System.nanoTime() - heldUntilNanos < 0;
+  }
+
   /** Runs a compaction step, like an append. Returns whether more steps are needed. */
   CompletableFuture<Boolean> compact(Compact step) {
     if (!partition.leads()) {
       return partition.notLeader();
     }
-    if (System.nanoTime() - heldUntilNanos < 0) {
+    if (isCompactionHeld()) {
       return CompletableFuture.completedFuture(false);
     }
     return partition

@@ -305,6 +305,13 @@ public final class Replica {
     return isCaughtUp(follower, config.heardWithin().toMillis(), behindMax);
   }
 
+  /** On the leader: whether a follower responds, but is not nearly in sync. */
+  public boolean hasLaggingFollower() {
+    long heardMs = config.heardWithin().toMillis();
+    return followers().stream()
+        .anyMatch(one -> one.heardMs() <= heardMs && one.behindEntries() > BEHIND_ENTRIES_MAX);
+  }
+
   /**
    * If this replica leads, transfers leadership to a peer that is nearly in sync. Completes within
    * seconds, with true if this replica is not the leader then.

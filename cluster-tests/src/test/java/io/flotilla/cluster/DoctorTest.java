@@ -57,6 +57,9 @@ class DoctorTest {
     Script.Result gone = doctor(cluster.server(3), "--timeout", "2s");
     assertThat(gone.exitCode()).as(gone.output()).isEqualTo(1);
     assertThat(gone.output()).contains("name resolved, but no connection is accepted");
+    assertThat(doctor(cluster.server(3), "--timeout", "2s", "--only", "BackupBehind").exitCode())
+        .as("a check that cannot run")
+        .isEqualTo(1);
     cluster.start(3);
     cluster.awaitReady();
   }

@@ -76,7 +76,9 @@ public final class NodeChecks {
                     ? "; to undo the mark: flotilla node mark " + node.nodeId() + " auto"
                     : ""));
       } else if (node.mark() == NodeDescription.Mark.HEALTHY) {
-        ok.append("; ").append(name(node)).append(" is marked as healthy, and not checked");
+        ok.append("; ")
+            .append(name(node))
+            .append(" is marked as healthy, so only a hung disk counts");
       }
     }
     return found.orOk(ok.toString());

@@ -7,6 +7,7 @@ import io.flotilla.doctor.Check;
 import io.flotilla.doctor.Checks;
 import io.flotilla.doctor.Evidence;
 import io.flotilla.doctor.Finding;
+import io.flotilla.doctor.Verdict;
 import io.flotilla.text.DisplayFormat;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +52,12 @@ record Diagnosis(
   static Diagnosis of(Evidence evidence, Set<Check> wanted) {
     List<Finding> findings = new ArrayList<>(Checks.all(evidence));
     findings.removeIf(finding -> !wanted.contains(finding.check()));
-    return new Diagnosis(Checks.result(findings).text(), findings.stream().map(Row::of).toList());
+    // A script that asks for certain checks must not take their absence for health.
+    boolean unanswered =
+        wanted.size() < Check.values().length
+            && findings.stream().anyMatch(one -> one.verdict() == Verdict.UNKNOWN);
+    Verdict result = unanswered ? Verdict.FAIL : Checks.result(findings);
+    return new Diagnosis(result.text(), findings.stream().map(Row::of).toList());
   }
 
   List<String> text(boolean wide) {

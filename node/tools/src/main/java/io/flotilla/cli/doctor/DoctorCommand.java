@@ -36,7 +36,8 @@ public final class DoctorCommand extends ClusterAction<Diagnosis> {
       paramLabel = "CHECK",
       split = ",",
       description =
-          "Only these checks, such as NodeDown. Separate them by commas, or repeat the option.")
+          "Only these checks, such as NodeDown. Separate them by commas, or repeat the option."
+              + " One that cannot run fails.")
   List<String> only = new ArrayList<>();
 
   @Option(

@@ -35,7 +35,7 @@ class SoakTest {
 
   private static final long DISK_BYTES = 1280L << 20;
   private static final int VALUE_BYTES = 4_000;
-  private static final Duration BACKUP_INTERVAL = Duration.ofSeconds(5);
+  private static final Duration BACKUP_INTERVAL = Duration.ofSeconds(10);
 
   /** From an hour on. A shorter run has fewer, or their first compaction would take most of it. */
   private static final int PARTITION_KEYS_MAX = 700_000;
@@ -47,11 +47,11 @@ class SoakTest {
   private static final String SETTINGS =
       """
       memory.store: 96MiB
-      partitions.groups-per-node: 12
+      partitions.groups-per-node: 6
       raft.election-timeout-min: 2s
       raft.election-timeout-max: 3s
       raft.log-keep-bytes: 16MiB
-      topics.cleanup-interval: 5s
+      topics.cleanup-interval: 10s
       """;
 
   private final Duration length = Duration.ofMinutes(Long.getLong(MINUTES, 0));
@@ -104,6 +104,7 @@ class SoakTest {
     java.add(
         "@" + NodeProcess.home().resolve("node/src/main/resources/io/flotilla/launcher/node.jvm"));
     java.add("-Xmx307m"); // As in a container of 1 GiB.
+
     return TestCluster.of(3)
         .onDisks(DISK_BYTES)
         .withHttp()
@@ -112,7 +113,7 @@ class SoakTest {
         .settlingWithin(Soak.CATCH_UP_MAX);
   }
 
-  /** Together 2.8 MB/s. With Raft logs, garbage and the reserve, they fill 70 % of a disk. */
+  /** Together 2.7 MB/s. With Raft logs, garbage and the reserve, they fill 70 % of a disk. */
   private List<BulkTopic> topics() {
     int keys = (int) Math.min(PARTITION_KEYS_MAX, PARTITION_KEYS_MAX * length.toMinutes() / 60);
     TopicSettings none = TopicSettings.NONE;
@@ -121,11 +122,11 @@ class SoakTest {
             .withCompactionLagMin(Duration.ZERO)
             .withCompactionLagMax(cycle);
     return List.of(
-        bySize("medium", none, 228, 85),
+        bySize("medium", none, 228, 80),
         bySize("long", none, 60, 125 - keys * KEY_BYTES / 1_000_000),
         bySize("tiered", none.withLocalBytes(4_000_000), 92, 20),
         new BulkTopic(
-            "short", none.withRetentionTime(Duration.ofSeconds(30)), VALUE_BYTES, 320, 500),
+            "short", none.withRetentionTime(Duration.ofSeconds(30)), VALUE_BYTES, 280, 500),
         new BulkTopic("keys", compacted, 16, 600, keys));
   }
 

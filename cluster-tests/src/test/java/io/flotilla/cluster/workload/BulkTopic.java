@@ -18,7 +18,7 @@ import java.util.SplittableRandom;
  * A topic of a {@link BulkLoad}. Each event follows from its partition and offset, so the topic can
  * be checked without a history. Immutable.
  *
- * @param eventsPerSecond in all partitions together; a multiple of four
+ * @param eventsPerSecond in all partitions together; an even number
  * @param kept each partition is filled with so many events, and must never have fewer. If it is
  *     compacted, this is the number of its keys
  */

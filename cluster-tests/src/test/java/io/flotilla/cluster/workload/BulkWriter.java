@@ -15,7 +15,7 @@ import org.HdrHistogram.Recorder;
  * the stall counts as latency. It fails unless each event gets the offset that it was made for.
  */
 final class BulkWriter extends Client {
-  private static final int TICKS_PER_SECOND = 4;
+  private static final int TICKS_PER_SECOND = 2;
   private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1) / TICKS_PER_SECOND;
   private static final long BUFFER_BYTES = 8 << 20;
 

@@ -7,6 +7,7 @@ import io.flotilla.node.backup.format.ManifestIndex;
 import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.backup.format.SavedPartition;
 import io.flotilla.node.core.group.Discovery;
+import io.flotilla.node.core.log.SavedWork;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.Coordinators;
@@ -24,6 +25,7 @@ import io.flotilla.proto.state.v1.GroupSubscription;
 import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.ImportGroup;
 import io.flotilla.proto.state.v1.ImportOffsets;
+import io.flotilla.proto.state.v1.ImportWork;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.SavedOffset;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -42,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Imports the committed offsets of partitions. It first creates their consumer groups, empty, and
  * records the topics in them. Otherwise the offsets would be ignored, or deleted within minutes.
- * Idempotent; confined to one thread; used once.
+ * Idempotent; used once, by one caller.
  */
 final class OffsetImport {
 
@@ -138,11 +140,14 @@ final class OffsetImport {
    * @param changed the partitions whose offsets to import
    * @param fresh one partition of each topic that is new here
    */
-  void run(List<PartitionCopy> changed, List<PartitionCopy> fresh) {
+  void run(List<PartitionCopy> changed, List<PartitionCopy> fresh, RestoreContext context) {
     noteSubscribers(fresh);
-    changed.stream()
-        .collect(Collectors.groupingBy(copy -> copy.index, LinkedHashMap::new, Collectors.toList()))
-        .forEach(this::importFrom);
+    Map<ManifestIndex, List<PartitionCopy>> byGroup =
+        changed.stream()
+            .collect(
+                Collectors.groupingBy(copy -> copy.index, LinkedHashMap::new, Collectors.toList()));
+    context.sideBySide(
+        List.copyOf(byGroup.values()), some -> some.forEachRemaining(this::importFrom));
     flush();
   }
 
@@ -198,7 +203,9 @@ final class OffsetImport {
         .build();
   }
 
-  private void importFrom(ManifestIndex index, List<PartitionCopy> copies) {
+  /** Takes partitions of one Raft group. Several threads run it. */
+  private void importFrom(List<PartitionCopy> copies) {
+    ManifestIndex index = copies.get(0).index;
     Map<Long, PartitionCopy> byId = new HashMap<>();
     BitSet parts = new BitSet();
     for (PartitionCopy copy : copies) {
@@ -215,12 +222,17 @@ final class OffsetImport {
           if (entry.hasOffsets()) {
             add(copy, entry.getOffsets());
           } else if (entry.hasWork()) { // It is ignored if its group's offset was left out.
-            add(new Page(copy, copy.command().setImportWork(entry.getWork())));
+            ImportWork work = entry.getWork();
+            long end = copy.saved.log().getEndOffset();
+            boolean cut = copy.lags && work.getFromOffset() < end && end < work.getEndOffset();
+            add(
+                new Page(
+                    copy, copy.command().setImportWork(cut ? SavedWork.below(work, end) : work)));
           }
         });
   }
 
-  private void add(PartitionCopy copy, ImportOffsets page) {
+  private synchronized void add(PartitionCopy copy, ImportOffsets page) {
     List<SavedOffset> live =
         page.getOffsetsList().stream()
             .filter(one -> isLive(one.getGroup(), one.getState().getGeneration()))
@@ -233,7 +245,7 @@ final class OffsetImport {
     add(new Page(copy, copy.command().setImportOffsets(offsets)));
   }
 
-  private void add(Page page) {
+  private synchronized void add(Page page) {
     pages.add(page);
     bytes += page.command().build().getSerializedSize();
     if (bytes >= FLUSH_BYTES) {

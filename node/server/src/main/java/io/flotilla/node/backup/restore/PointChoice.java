@@ -282,6 +282,11 @@ public final class PointChoice {
             warnings.add(first + ", so the point of " + name.time() + " is used");
           }
           noteFullerPoint(saved, points.whole());
+          if (partial && !name.whole()) {
+            warnings.add(
+                "a group may count events as done whose results are lacking. To repeat them,"
+                    + " reset it: flotilla group reset NAME --topic TOPIC --to TIME");
+          }
           return saved;
         }
       } catch (FlotillaException fault) {

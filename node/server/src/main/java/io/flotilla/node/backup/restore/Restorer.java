@@ -266,7 +266,7 @@ public final class Restorer {
       gap(damage);
     }
     new OffsetImport(point, target, context.time())
-        .run(changed, fresh.stream().map(topic -> topic.get(0)).toList());
+        .run(changed, fresh.stream().map(topic -> topic.get(0)).toList(), context);
   }
 
   void open(List<List<PartitionCopy>> topics) {

@@ -262,9 +262,14 @@ final class Standby {
   /** Moves on to the next point of the same copy of the source. False if there is none. */
   private boolean advance(RestoreJob job, PointName name, @Nullable SavedCluster point) {
     List<PointName> later = new ArrayList<>();
-    folder.points(
-        Math.max(name.number(), skippedNumber) + 1,
-        (one, modified) -> later.add(one) && later.size() < CANDIDATES_MAX);
+    long last = Math.max(name.number(), skippedNumber);
+    folder.points(last, (one, modified) -> later.add(one) && later.size() < CANDIDATES_MAX);
+    if (later.isEmpty() && problem == null) { // Otherwise it would pass for an idle source.
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE,
+          folder.url("") + " has lost its newest points");
+    }
+    later.removeIf(one -> one.number() <= last);
     for (PointName candidate : later) {
       SavedCluster next = null;
       String why = "point " + candidate + " is of another copy of the source";

@@ -73,6 +73,20 @@ public final class SavedWork {
     return page.build();
   }
 
+  /** The part of a page that is about the events before an offset. It must have such a part. */
+  public static ImportWork below(ImportWork page, long end) {
+    ImportWork.Builder part = page.toBuilder().clearOpen().clearFailing().setEndOffset(end);
+    for (var block : page.getOpenList()) {
+      long kept = Math.min(BLOCK_OFFSETS, end - block.getBlock() * BLOCK_OFFSETS);
+      if (kept > 0) {
+        BitSet open = BitSet.valueOf(block.getOpen().toByteArray()).get(0, (int) kept);
+        part.addOpen(block.toBuilder().setOpen(ByteString.copyFrom(open.toByteArray())));
+      }
+    }
+    page.getFailingList().stream().filter(one -> one.getOffset() < end).forEach(part::addFailing);
+    return part.build();
+  }
+
   /** A restored row. Until its pages follow, all events from its offset on are open. */
   static OffsetState.Builder restored(OffsetState saved, long version) {
     return saved.hasWork()

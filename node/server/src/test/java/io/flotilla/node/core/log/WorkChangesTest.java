@@ -109,6 +109,19 @@ class WorkChangesTest {
   }
 
   @Test
+  void aPageIsCutWhereALaggingBackupEnds() {
+    begin(source, 1, 3, 4);
+    apply(source, work(source).addFailed(parked(1, "declined")).addFailed(parked(4, "too")));
+
+    ImportWork page = SavedWork.below(restoreTheOffset().get(0), 4);
+
+    assertThat(restore(page.toBuilder())).isEqualTo(ErrorReason.ERROR_REASON_UNSPECIFIED);
+    assertThat(row(target).getWork().getScannedOffset()).isEqualTo(4);
+    assertThat(row(target).getWork().getOpenEvents()).isEqualTo(2);
+    assertThat(row(target).getWork().getParkedEvents()).isEqualTo(1);
+  }
+
+  @Test
   void aCommandThatDoesNotFitIsRejectedAndWritesNothing() {
     begin(source, 1, 2, 3);
     apply(source, work(source).addLeases(lease(2)));

@@ -12,6 +12,7 @@ import io.flotilla.proto.v1.Backup;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -87,6 +88,16 @@ class LostObjectsTest {
   }
 
   @Test
+  void aDeletionAlsoNoticesASegmentThatWasCutShort() {
+    objects.put(named("/s-").get(0), ByteString.EMPTY);
+
+    source.run(0, "topic delete orders --yes");
+    source.run(0, "topic restore orders");
+
+    assertOrdersAreBack(source);
+  }
+
+  @Test
   void anIdleClusterNoticesAnEmptiedBucketAndFillsItAgain() {
     source.run(0, "backup start --interval 100ms");
     source.now();
@@ -106,6 +117,21 @@ class LostObjectsTest {
   }
 
   @Test
+  void aBucketThatIsEmptiedWhileTheBackupIsStoppedIsNoticedByAStandbyAndByTheNextStart(
+      @TempDir Path other) throws Exception {
+    source.stop();
+    try (var standby = new BackedCluster(1, other)) {
+      String id = standby.restore(BackedCluster.clusterAt(url).setFollow(true)).getId();
+      eventually(() -> standby.restore(id), now -> now.getReachedUnixMs() > 0);
+      objects.delete(objects.names());
+      eventually(() -> standby.restore(id).getObstacle(), why -> why.contains("has lost"));
+    }
+
+    assertThat(source.run(0, "backup start")).contains("was emptied");
+    assertThat(source.status().getLoss()).contains("was emptied");
+  }
+
+  @Test
   void theScheduledVerificationFindsADamagedSegmentAndItIsReplaced() {
     String segment = named("/s-").get(0);
     objects.put(
@@ -116,6 +142,14 @@ class LostObjectsTest {
     eventually(() -> source.status().getLoss(), loss -> loss.contains(segment));
     source.now();
     assertThat(source.verify()).isEmpty();
+  }
+
+  @Test
+  void aLifecycleRuleThatIsShorterThanTheWindowIsNoticed() {
+    String oldest = Collections.min(named("/points/"));
+    objects.delete(List.of(oldest));
+    source.now();
+    assertThat(source.status().getLoss()).contains(oldest);
   }
 
   @Test

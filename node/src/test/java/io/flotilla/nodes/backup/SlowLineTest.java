@@ -50,7 +50,7 @@ class SlowLineTest {
 
       assertThat(target.run(1, "cluster restore " + url)).contains("--partial");
       assertThat(target.run(0, "cluster restore --partial " + url))
-          .contains("busy-0 lacks what was written after")
+          .contains("busy-0 lacks what was written after", "flotilla group reset")
           .doesNotContain("quiet");
       int restored = target.events("busy", 0).size();
       assertThat(restored * (256L << 10)).isGreaterThan(uploaded * 9 / 10).isPositive();
@@ -62,6 +62,34 @@ class SlowLineTest {
       bucket.heal();
       source.now();
       assertThat(source.verify()).isEmpty();
+    }
+  }
+
+  @Test
+  void duringABacklogAQuietTopicCanBeDeletedAndANewLeaderKnowsTheLag() throws Exception {
+    Path url = dir.resolve("bucket");
+    try (FaultyBucket bucket = FaultyBucket.at(url);
+        var source = new BackedCluster(1, dir.resolve("a"))) {
+      source.create("busy");
+      source.create("quiet");
+      source.run(0, "backup start --interval 1h " + url);
+      long wholeMs = source.now().getBeganUnixMs();
+      source.publishLarge("busy", 2 * EVENTS);
+      RateLimiter line = RateLimiter.create(96);
+      bucket.beforeUpload(
+          bytes -> IntStream.range(0, bytes >> 16).forEach(piece -> line.acquire()));
+      source.run(0, "backup start --interval 1s");
+      eventually(source::status, one -> one.getBehindCount() > 0);
+
+      source.publish("quiet", "a");
+      source.run(0, "topic delete quiet --yes");
+      bucket.fail(FaultyBucket.PUTS);
+      source.run(0, "topic restore quiet");
+      assertThat(source.values("quiet")).containsExactly("0=a");
+
+      source.nodes.stop(1);
+      source.nodes.restart(1);
+      eventually(source::status, one -> one.getRestorableToUnixMs() >= wholeMs);
     }
   }
 }

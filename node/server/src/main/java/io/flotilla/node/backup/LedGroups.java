@@ -67,19 +67,23 @@ final class LedGroups {
   private final SecureRandom random = new SecureRandom();
   private final Map<Long, Led> led = new ConcurrentHashMap<>();
   private final AtomicLong turns = new AtomicLong();
+  private final Maintenance rewrites;
   private final List<Maintenance> maintenance;
 
   LedGroups(BackupNode node, BackupThreads threads, Uploads uploads) {
     this.node = node;
     this.threads = threads;
     this.uploads = uploads;
+    this.rewrites =
+        new Maintenance(
+            threads.rewrites,
+            one -> locked(one, Duration.ZERO, own -> own.backup.maintain(), false),
+            GroupBackup::awaitsRewrites);
     this.maintenance =
         List.of(
-            new Maintenance(
-                threads.rewrites,
-                one -> locked(one, Duration.ZERO, own -> own.backup.maintain(), false)),
-            new Maintenance(threads.evictions, one -> one.backup.evictions().step()),
-            new Maintenance(threads.checks, one -> one.backup.checks().step()));
+            rewrites,
+            new Maintenance(threads.evictions, one -> one.backup.evictions().step(), any -> false),
+            new Maintenance(threads.checks, one -> one.backup.checks().step(), any -> false));
   }
 
   /** What the writers of the present run share. Throws if it is another one. */
@@ -126,6 +130,7 @@ final class LedGroups {
     return each(
         step,
         Duration.ofMillis(step.getNotingMs()),
+        () -> {},
         (one, published) -> one.backup.noteOffsets(step, published));
   }
 
@@ -134,6 +139,7 @@ final class LedGroups {
     return each(
             step,
             SAVING_MAX,
+            rewrites::start, // The next round may follow as soon as the last group is done.
             (one, published) -> {
               BooleanSupplier inTime = () -> node.time().nanos() - end < 0;
               if (inTime.getAsBoolean()) {
@@ -171,7 +177,10 @@ final class LedGroups {
   }
 
   private CompletableFuture<List<GroupSaved>> each(
-      RoundStep step, Duration max, BiFunction<Led, PointGroup, GroupSaved> work) {
+      RoundStep step,
+      Duration max,
+      Runnable afterEach,
+      BiFunction<Led, PointGroup, GroupSaved> work) {
     List<CompletableFuture<GroupSaved>> results = new ArrayList<>();
     for (PointGroup group : inTurn(step.getGroupsList())) {
       String late =
@@ -191,6 +200,11 @@ final class LedGroups {
               .completeOnTimeout(behind, max.toMillis(), TimeUnit.MILLISECONDS)
               .exceptionally(fault -> failed(group, BackupPeers.rejection(fault))));
     }
+
+    results.forEach(
+        one -> {
+          var unused = one.thenRun(afterEach);
+        });
     return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> results.stream().map(CompletableFuture::join).toList());
   }
@@ -222,21 +236,26 @@ final class LedGroups {
   private final class Maintenance {
     private final Executor thread;
     private final Predicate<Led> step;
+    private final Predicate<GroupBackup> postponed;
     private final AtomicBoolean running = new AtomicBoolean();
-    private volatile boolean failed;
+    private volatile boolean unfinished;
     private volatile long beganNanos;
 
-    Maintenance(Executor thread, Predicate<Led> step) {
+    /**
+     * @param postponed whether a group has work that its step could not do now
+     */
+    Maintenance(Executor thread, Predicate<Led> step, Predicate<GroupBackup> postponed) {
+      this.postponed = postponed;
       this.thread = thread;
       this.step = step;
     }
 
     Duration lag() {
-      return Duration.ofNanos(running.get() || failed ? node.time().nanos() - beganNanos : 0);
+      return Duration.ofNanos(running.get() || unfinished ? node.time().nanos() - beganNanos : 0);
     }
 
     void start() {
-      if (!running.get() && !failed) {
+      if (!running.get() && !unfinished) {
         beganNanos = node.time().nanos();
       }
       if (running.compareAndSet(false, true)) {
@@ -246,7 +265,7 @@ final class LedGroups {
 
     private void run() {
       try {
-        failed = false;
+        unfinished = false;
         List<Led> busy = new ArrayList<>();
         long allNanos = node.time().nanos();
         do {
@@ -257,6 +276,9 @@ final class LedGroups {
           }
           busy.removeIf(one -> !attempt(one));
         } while (!busy.isEmpty());
+        if (led.values().stream().map(Led::backup).anyMatch(postponed)) {
+          unfinished = true;
+        }
       } finally {
         running.set(false);
       }
@@ -271,7 +293,7 @@ final class LedGroups {
             "rewrite, eviction or check failed; retrying raftGroup={}",
             one.log.raftGroup(),
             BackupPeers.rejection(e));
-        failed = true;
+        unfinished = true;
         return false;
       }
     }

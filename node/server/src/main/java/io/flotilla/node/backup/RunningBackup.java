@@ -109,9 +109,10 @@ final class RunningBackup implements AutoCloseable {
     BackupStatus now = status;
     PointName oldest = rounds.oldest();
     long lossMs = node.image().backup().getLossUnixMs();
+    long toMs = now.toUnixMs() == 0 ? rounds.earlierWholeUnixMs() : now.toUnixMs();
     return new BackupStatus(
         oldest == null ? 0 : Math.max(oldest.endedUnixMs(), lossMs),
-        now.toUnixMs() < lossMs ? 0 : now.toUnixMs(),
+        toMs < lossMs ? 0 : toMs,
         now.problem(),
         now.behind(),
         collectorProblem,

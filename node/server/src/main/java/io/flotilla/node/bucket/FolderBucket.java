@@ -163,6 +163,9 @@ final class FolderBucket implements Bucket {
   }
 
   private Optional<ByteString> read(Path file, long from, int length) throws IOException {
+    if (Files.isDirectory(file)) { // As in S3, a prefix is no object.
+      return Optional.empty();
+    }
     try (FileChannel in = FileChannel.open(file)) {
       long size = Math.max(0, Math.min(length, in.size() - from));
       byte[] bytes = new byte[BucketRules.checkedSize(size)];

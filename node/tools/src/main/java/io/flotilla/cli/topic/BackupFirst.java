@@ -11,8 +11,8 @@ import picocli.CommandLine.Option;
 /** The option of commands that remove events, for which the nodes first back the topic up. */
 final class BackupFirst {
 
-  /** The nodes wait up to 15 s for the backup. */
-  static final Duration TIMEOUT = Duration.ofSeconds(30);
+  /** The nodes wait up to 30 s for the backup. */
+  static final Duration TIMEOUT = Duration.ofSeconds(45);
 
   @Option(
       names = "--skip-backup",

@@ -16,9 +16,9 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -269,12 +269,14 @@ public record BackupFolder(Bucket bucket, String clusterId) {
   }
 
   /**
-   * Which of some objects a folder lacks. It lists only the pages that should have them.
+   * Which of some objects a folder lacks, or has with a wrong size. It lists only the pages that
+   * should have them.
    *
+   * @param bytes their sizes by name; 0 = any but zero
    * @param inTime if false, the later names are not looked for
    */
-  public List<String> missing(String folder, Collection<String> names, BooleanSupplier inTime) {
-    TreeSet<String> wanted = new TreeSet<>(names);
+  public List<String> missing(String folder, Map<String, Long> bytes, BooleanSupplier inTime) {
+    TreeSet<String> wanted = new TreeSet<>(bytes.keySet());
     List<String> missing = new ArrayList<>();
     AtomicBoolean stopped = new AtomicBoolean(true);
     while (!wanted.isEmpty() && stopped.getAndSet(false)) {
@@ -290,6 +292,10 @@ public record BackupFolder(Bucket bucket, String clusterId) {
           one -> {
             missing.addAll(wanted.headSet(one.name()));
             wanted.headSet(one.name()).clear();
+            Long size = bytes.get(one.name());
+            if (size != null && (size == 0 ? one.bytes() == 0 : one.bytes() != size)) {
+              missing.add(one.name());
+            }
             others.set(wanted.remove(one.name()) ? 0 : others.get() + 1);
             boolean skips = wanted.size() < before && others.get() >= PAGE_OBJECTS;
             stopped.set(wanted.isEmpty() || skips || !inTime.getAsBoolean());

@@ -6,6 +6,7 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.Manifest;
 import io.flotilla.proto.state.v1.ManifestEntry;
 import io.flotilla.proto.state.v1.ManifestPart;
+import io.flotilla.proto.state.v1.Segment;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 
 /**
@@ -52,11 +54,17 @@ public final class ManifestIndex {
   private final BitSet copied = new BitSet();
 
   private Manifest manifest = Manifest.getDefaultInstance();
+  private BiPredicate<PartitionId, Segment> omitted = (id, segment) -> false;
 
   public ManifestIndex(BackupFolder folder, long raftGroup, Executor readers) {
     this.folder = folder;
     this.raftGroup = raftGroup;
     this.readers = readers;
+  }
+
+  /** Leaves some segments out from now on, to save memory. */
+  public void omit(BiPredicate<PartitionId, Segment> which) {
+    omitted = which;
   }
 
   /**
@@ -86,9 +94,12 @@ public final class ManifestIndex {
   }
 
   private void add(int part, ManifestEntry entry) {
-    partitions
-        .computeIfAbsent(PartitionId.of(entry.getPartitionId()), id -> new SavedPartition())
-        .add(part, entry);
+    PartitionId id = PartitionId.of(entry.getPartitionId());
+    SavedPartition partition = partitions.computeIfAbsent(id, any -> new SavedPartition());
+    partition.add(part, entry);
+    if (entry.hasSegment() && omitted.test(id, entry.getSegment())) {
+      partition.forget(entry.getSegment());
+    }
     if (partitions.size() > PARTITIONS_MAX) {
       partitions.clear();
       throw folder.tooLarge(ObjectNames.group(raftGroup));

@@ -87,6 +87,10 @@ public final class SavedPartition {
     }
   }
 
+  void forget(Segment segment) {
+    segments.remove(segment.getFirstOffset());
+  }
+
   /** Its bounds and histories. */
   public SavedLog log() {
     return log;

@@ -2,6 +2,7 @@ package io.flotilla.node.backup.save;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.common.collect.Maps;
 import com.google.common.primitives.Longs;
 import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.backup.format.SegmentFile;
@@ -22,9 +23,12 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,7 +38,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,6 +69,10 @@ public final class BucketChecks {
   /** If that is not enough, a look for all segments must have ended within this time. */
   private static final Duration ALL_SEEN_MAX = Duration.ofMinutes(10);
 
+  /** Slow looks in every round would leave no time for uploads, so one counts for a while. */
+  private static final Duration SLOW = Duration.ofSeconds(1);
+
+  private static final Duration SLOW_LOOK_COUNTS = Duration.ofMinutes(1);
   private static final int DESCRIBED_MAX = 10;
 
   private final SaveContext context;
@@ -75,6 +85,10 @@ public final class BucketChecks {
 
   /** Whether the next round checks the manifest, because segments were doubted. */
   private final AtomicBoolean segmentsDoubted = new AtomicBoolean();
+
+  // Confined to the rounds.
+  private Set<Integer> slowTopicIds = Set.of();
+  private long slowUntilNanos;
 
   // Confined to the thread of step.
   private final Deque<Runnable> reads = new ArrayDeque<>();
@@ -107,7 +121,11 @@ public final class BucketChecks {
       if (missing != null) {
         throw new FlotillaException(ErrorReason.ERROR_REASON_BACKUP_DAMAGED, missing);
       }
-      Set<Integer> topicIds = Set.copyOf(step.getCheckedTopicIdsList());
+      long beganNanos = context.time().nanos();
+      Set<Integer> topicIds = new HashSet<>(step.getCheckedTopicIdsList());
+      if (beganNanos - slowUntilNanos < 0) {
+        topicIds.removeAll(slowTopicIds);
+      }
       List<PartitionId> all = partitions();
       List<PartitionId> asked = all.stream().filter(id -> topicIds.contains(id.topicId())).toList();
       List<Lost> wanted = new ArrayList<>();
@@ -119,6 +137,10 @@ public final class BucketChecks {
       long endNanos = context.time().nanos() + LOOKING_MAX.toNanos();
       BooleanSupplier inTime = () -> context.time().nanos() - endNanos < 0;
       lookFor(wanted, inTime);
+      if (!asked.isEmpty() && context.time().nanos() - beganNanos > SLOW.toNanos()) {
+        slowTopicIds = Set.copyOf(step.getCheckedTopicIdsList());
+        slowUntilNanos = context.time().nanos() + SLOW_LOOK_COUNTS.toNanos();
+      }
       boolean complete = asked.isEmpty() || (wanted.size() < NAMES_MAX && inTime.getAsBoolean());
       if (!complete && context.time().nanos() - allSeenUntilNanos >= 0) {
         lost.doubts.compareAndSet(0, 1);
@@ -154,19 +176,15 @@ public final class BucketChecks {
         });
   }
 
-  /** Passes all segments on, in pages. No snapshot is open meanwhile. */
-  private void eachPage(Consumer<List<Lost>> visitor) {
-    List<Lost> page = new ArrayList<>();
+  /** Passes all segments on. No snapshot is open meanwhile. */
+  private void eachSegment(Consumer<Lost> visitor) {
     for (PartitionId id : partitions()) {
-      for (long from = 0; page.addAll(segments(id, from, NAMES_MAX - page.size())); ) {
-        from = page.get(page.size() - 1).segment().getEndOffset();
-        if (page.size() >= NAMES_MAX) {
-          visitor.accept(page);
-          page.clear();
-        }
+      List<Lost> page = segments(id, 0, NAMES_MAX);
+      while (!page.isEmpty()) {
+        page.forEach(visitor);
+        page = segments(id, page.get(page.size() - 1).segment().getEndOffset(), NAMES_MAX);
       }
     }
-    visitor.accept(page);
   }
 
   private List<String> partNames(Manifest of) {
@@ -179,7 +197,10 @@ public final class BucketChecks {
   /** Says which part is missing; null if none is. */
   private @Nullable String lookForParts(Manifest of) {
     List<String> missing =
-        context.folder().missing(ObjectNames.group(raftGroup), partNames(of), () -> true);
+        context
+            .folder()
+            .missing(
+                ObjectNames.group(raftGroup), Maps.toMap(partNames(of), any -> 0L), () -> true);
     String what = missing.isEmpty() ? null : context.folder().url(missing.get(0)) + " is missing";
     partLost(of, what);
     return what;
@@ -196,7 +217,10 @@ public final class BucketChecks {
     Map<String, Lost> byName = new HashMap<>();
     segments.forEach(one -> byName.put(one.name(raftGroup), one));
     for (String name :
-        context.folder().missing(ObjectNames.group(raftGroup), byName.keySet(), inTime)) {
+        context
+            .folder()
+            .missing(
+                ObjectNames.group(raftGroup), Maps.transformValues(byName, Lost::bytes), inTime)) {
       segmentLost(requireNonNull(byName.get(name)));
     }
   }
@@ -208,16 +232,40 @@ public final class BucketChecks {
     }
   }
 
-  /** Looks for all segments. Reads the one that was lost last, which may be there but damaged. */
+  /**
+   * Looks for all segments in one listing. Reads the one that was lost last, which may be there but
+   * damaged.
+   */
   public void lookForAll() {
+    ToLongFunction<Lost> hash = one -> GroupCollector.hash(one.name(raftGroup)) + one.bytes();
+    LongStream.Builder hashes = LongStream.builder();
+    eachSegment(one -> hashes.add(hash.applyAsLong(one)));
+    long[] wanted = hashes.build().sorted().toArray();
+    BitSet unseen = new BitSet();
+    unseen.set(0, wanted.length);
+    context
+        .folder()
+        .list(
+            ObjectNames.group(raftGroup),
+            one -> {
+              int at = Arrays.binarySearch(wanted, GroupCollector.hash(one.name()) + one.bytes());
+              if (at >= 0) {
+                unseen.clear(at);
+              }
+              return !unseen.isEmpty();
+            });
     String loss = log.image().backup().getLoss();
-    eachPage(
-        page -> {
-          lookFor(page, () -> true);
-          page.stream()
-              .filter(one -> !loss.isEmpty() && loss.contains(one.name(raftGroup)))
-              .forEach(this::readBack);
-        });
+    if (!unseen.isEmpty() || !loss.isEmpty()) {
+      eachSegment(
+          one -> {
+            int at = Arrays.binarySearch(wanted, hash.applyAsLong(one));
+            if (at >= 0 && unseen.get(at)) {
+              segmentLost(one);
+            } else if (loss.contains(one.name(raftGroup))) {
+              readBack(one);
+            }
+          });
+    }
     allSeenUntilNanos = context.time().nanos() + ALL_SEEN_MAX.toNanos();
   }
 
@@ -269,11 +317,12 @@ public final class BucketChecks {
       partNames(of).stream()
           .filter(due)
           .forEach(name -> reads.add(() -> partLost(of, context.folder().damageOf(name))));
-      eachPage(
-          page ->
-              page.stream()
-                  .filter(one -> due.test(one.name(raftGroup)))
-                  .forEach(one -> reads.add(() -> readBack(one))));
+      eachSegment(
+          one -> {
+            if (due.test(one.name(raftGroup))) {
+              reads.add(() -> readBack(one));
+            }
+          });
     }
     nextSlot = first + count;
   }

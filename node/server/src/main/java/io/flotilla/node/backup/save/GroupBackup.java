@@ -60,6 +60,7 @@ public final class GroupBackup {
   private @Nullable ManifestWriter manifests; // Null = the next round begins a cycle.
   private long round;
   private long turns;
+  private boolean yielded;
 
   /** This group in the newest point. */
   private PointGroup newest = PointGroup.getDefaultInstance();
@@ -195,7 +196,7 @@ public final class GroupBackup {
           all.stream()
               .filter(one -> image.isHidden(one.id.topicId()))
               .forEach(PartitionBackup::noteGroups);
-          upload(all, writer, inTime);
+          upload(all, writer, yields(all, step) ? () -> false : inTime);
           Manifest manifest = writer.finish();
           all.forEach(one -> accounted.merge(one.id, one.listedEnd(), Math::max));
           checks.finished(manifest, step);
@@ -212,6 +213,25 @@ public final class GroupBackup {
             throw stillUploading();
           }
         });
+  }
+
+  /**
+   * Whether a backlog pauses for this round, because a caller waits for other topics. It never
+   * pauses twice in a row.
+   */
+  private boolean yields(List<PartitionBackup> all, RoundStep step) {
+    Set<Integer> awaited = Set.copyOf(step.getCheckedTopicIdsList());
+    long little = context.uploads().segmentBytes() / 16;
+    yielded =
+        !yielded
+            && !awaited.isEmpty()
+            && all.stream().anyMatch(one -> one.lag() != null)
+            && all.stream()
+                    .filter(one -> awaited.contains(one.id.topicId()))
+                    .mapToLong(PartitionBackup::waitingBytes)
+                    .sum()
+                <= little;
+    return yielded;
   }
 
   /** Commits an entry in any case, so that the cut has all that was acknowledged. */
@@ -307,6 +327,11 @@ public final class GroupBackup {
         && round == 0 // Step 2 must not wait.
         && rewrites.step(
             partitions, new SegmentWriter(context, raftGroup, writer.cycle(), this::commit));
+  }
+
+  /** Whether segments wait for {@link #maintain}. Any thread may call it. */
+  public boolean awaitsRewrites() {
+    return rewrites.hasWork();
   }
 
   /** After an unknown outcome, a command may still be applied. A new cycle rejects it. */

@@ -16,12 +16,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
 /**
  * Deletes the old objects of one Raft group, and looks for lost ones. It takes about 200 bytes of
- * heap for each segment. Blocks. It needs no lock: a new segment belongs to the newest cycle, which
- * it never touches.
+ * heap for each segment that has left its log during the window, and 16 for each other one. Blocks.
+ * It needs no lock: a new segment belongs to the newest cycle, which it never touches.
  */
 public record GroupCollector(BackupFolder folder, Executor readers) {
 
@@ -47,7 +48,7 @@ public record GroupCollector(BackupFolder folder, Executor readers) {
   }
 
   /** Millions of names would fill the heap. A collision only keeps an object for longer. */
-  private static long hash(String name) {
+  static long hash(String name) {
     return Hashing.farmHashFingerprint64().hashUnencodedChars(name).asLong();
   }
 
@@ -70,19 +71,23 @@ public record GroupCollector(BackupFolder folder, Executor readers) {
   /**
    * Deletes the cycles before that of the oldest kept point. Keeps their segments that it lists.
    *
-   * @param needed the hashes of further segments to keep
+   * @param listed the hashes of further segments to keep
    */
-  void delete(PointGroup oldest, LongStream.Builder needed) {
+  void delete(PointGroup oldest, LongStream.Builder listed) {
     if (!oldest.hasManifest()) {
       return;
     }
     long number = oldest.getRaftGroup();
+    long[] kept = listed.build().sorted().toArray();
+    Predicate<String> isListed = name -> Arrays.binarySearch(kept, hash(name)) >= 0;
     ManifestIndex index = new ManifestIndex(folder, number, readers);
+    index.omit((id, one) -> isListed.test(ObjectNames.segment(number, id, one)));
     index.read(oldest.getManifest());
     if (!index.damage().isEmpty()) {
       throw new FlotillaException(ErrorReason.ERROR_REASON_BACKUP_DAMAGED, index.damage().get(0));
     }
 
+    LongStream.Builder needed = LongStream.builder();
     index
         .partitions()
         .forEach(
@@ -90,12 +95,12 @@ public record GroupCollector(BackupFolder folder, Executor readers) {
                 saved
                     .segments()
                     .forEach(one -> needed.add(hash(ObjectNames.segment(number, id, one)))));
-    long[] kept = needed.build().sorted().toArray();
+    long[] older = needed.build().sorted().toArray();
     long cycle = oldest.getManifest().getCycle().getNumber();
     Collector.deleteBelow(
         folder,
         ObjectNames.group(number),
         cycle,
-        name -> Arrays.binarySearch(kept, hash(name)) < 0);
+        name -> !isListed.test(name) && Arrays.binarySearch(older, hash(name)) < 0);
   }
 }

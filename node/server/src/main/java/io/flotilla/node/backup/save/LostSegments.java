@@ -1,6 +1,7 @@
 package io.flotilla.node.backup.save;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.model.PartitionId;
@@ -26,6 +27,10 @@ public final class LostSegments {
   record Lost(PartitionId partition, Segment segment) {
     String name(long raftGroup) {
       return ObjectNames.segment(raftGroup, partition, segment);
+    }
+
+    long bytes() {
+      return BackupFolder.objectBytes(segment);
     }
 
     /** Whether its log still lists it. */

@@ -183,17 +183,33 @@ final class PartitionBackup {
 
   /** The approximate bytes that this round should upload. */
   long waitingBytes() {
-    return needsSegments()
-        ? Math.max(0, cut.getStoredBytes() - cut.getBackup().getSegmentBytes())
-        : cut.getAppendedBytes() - listedBytes;
+    if (!needsSegments()) {
+      return cut.getAppendedBytes() - listedBytes;
+    }
+    long stored = cut.getStoredBytes();
+    long unsaved = cut.getNextOffset() - cut.getBackup().getSavedOffset();
+    // The segments of a compacted log may be larger than all of it.
+    long least =
+        cut.hasCompaction() && unsaved > 0
+            ? cut.getAppendedBytes() / cut.getNextOffset() * unsaved
+            : 0;
+    return Math.max(Math.min(least, stored), stored - cut.getBackup().getSegmentBytes());
   }
 
-  /** Whether its new batches go into segments. Those in a manifest are uploaded again later. */
+  /**
+   * Whether its new batches go into segments. Those in a manifest are uploaded again later. A
+   * tiered topic may keep its segments for years, so it gets no small ones.
+   */
   boolean needsSegments() {
     return savedBytes < 0
         || lag != null
         || cut.getAppendedBytes() - savedBytes >= limits.dueBytes()
-        || cut.getAppendedBytes() - listedBytes >= limits.blockBytes();
+        || (cut.getAppendedBytes() - listedBytes >= limits.blockBytes() && !evicts());
+  }
+
+  private boolean evicts() {
+    TopicInfo topic = log.image().topic(id.topicId());
+    return topic != null && topic.evicts();
   }
 
   /** Whether the segments that were begun end before the cut. */
@@ -255,8 +271,7 @@ final class PartitionBackup {
 
   /** An eviction may come at any time, and the log would then reject the longer segment. */
   private boolean mayExtend(Segment last, PartitionState state) {
-    TopicInfo topic = log.image().topic(id.topicId());
-    return (topic == null || !topic.evicts())
+    return !evicts()
         && last.getEndOffset() > state.getLocalStartOffset()
         && last.getBytes() < uploads.segmentBytes() / 8
         && last.getRemovedEvents() == state.getCompaction().getRemovedEvents();

@@ -12,6 +12,7 @@ import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.Segment;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -41,7 +42,8 @@ final class Rewrites {
   private final LostSegments lost;
 
   /** Segments that should go. */
-  private final Set<LostSegments.Lost> unwanted = new LinkedHashSet<>();
+  private final Set<LostSegments.Lost> unwanted =
+      Collections.synchronizedSet(new LinkedHashSet<>());
 
   /** When all segments of a partition were last looked at, by the monotonic clock. */
   private final Map<PartitionId, Long> scannedNanos = new HashMap<>();
@@ -56,6 +58,11 @@ final class Rewrites {
     this.lost = lost;
     this.checkedNanos = context.time().nanos();
     this.retryNanos = checkedNanos;
+  }
+
+  /** Any thread may call it. */
+  boolean hasWork() {
+    return !unwanted.isEmpty();
   }
 
   /** Uploads one segment at most. Returns whether there is more to do. */

@@ -70,6 +70,9 @@ public final class Rounds {
 
   private static final long CHECK_MS_MAX = 180_000;
 
+  /** A new leader looks so far back for a whole point: a day at the default interval. */
+  private static final int EARLIER_POINTS_MAX = 8_640;
+
   private final SaveContext context;
   private final MetadataLeader leader;
   private final Catalogs catalogs;
@@ -88,12 +91,14 @@ public final class Rounds {
 
   private long checkNanos;
   private long checkedLossMs;
+
   private boolean opened;
   private long nextNumber;
   private @Nullable PointName newest;
   private Point point = Point.getDefaultInstance();
   private Catalog catalog = Catalog.getDefaultInstance();
   private volatile @Nullable PointName oldest;
+  private volatile long earlierWholeUnixMs;
 
   public Rounds(SaveContext context, MetadataLeader leader, Catalogs catalogs) {
     this.context = context;
@@ -106,6 +111,11 @@ public final class Rounds {
   /** The oldest point, as far as it is known. Any thread may call it. */
   public @Nullable PointName oldest() {
     return oldest;
+  }
+
+  /** When the last whole point of an earlier leader ended; 0 = unknown. Any thread may call it. */
+  public long earlierWholeUnixMs() {
+    return earlierWholeUnixMs;
   }
 
   /** Takes the oldest point that the collector has left. Any thread may call it. */
@@ -185,7 +195,10 @@ public final class Rounds {
         .allMatch(one -> one.getBehindSinceUnixMs() == 0 && one.getLaggingCount() == 0);
   }
 
-  /** Reads the marker, the newest point and its catalog. An emptied folder begins a new run. */
+  /**
+   * Checks the marker, the oldest point, the newest one and its catalog. An emptied folder begins a
+   * new run.
+   */
   private void checkFolder() {
     checkNanos = context.time().nanos(); // After a fault, the next round checks again.
     checkedLossMs = leader.image().backup().getLossUnixMs();
@@ -210,9 +223,29 @@ public final class Rounds {
       pointLost = true;
       newLoss = damage;
     }
+    findOldest();
     long intervalMs = leader.image().backup().getIntervalMs();
     checkNanos +=
         TimeUnit.MILLISECONDS.toNanos(Math.min(CHECK_MS_MAX, CHECK_INTERVALS * intervalMs));
+  }
+
+  /** The collector keeps a point before the window. A lifecycle rule of the bucket may not. */
+  private void findOldest() {
+    PointName known = oldest;
+    long windowMs = context.time().unixMs() - leader.image().backup().getKeepMs();
+    context
+        .folder()
+        .points(
+            0,
+            (first, modified) -> {
+              if (known != null
+                  && first.number() > known.number()
+                  && first.endedUnixMs() > windowMs) {
+                newLoss = context.folder().url(ObjectNames.point(known)) + " is missing";
+              }
+              oldest = first;
+              return false;
+            });
   }
 
   /** Records a loss when it is found, and when it is repaired: the points until then lack it. */
@@ -241,17 +274,18 @@ public final class Rounds {
     if (foreign != null && leader.image().backup().getForeignPoint().isEmpty()) {
       leader.commit(change().setForeignPoint(foreign.toString()).build());
     }
+    PointName whole = points.whole();
+    if (whole == null && uploaded != null) {
+      long from = Math.max(0, uploaded.number() - EARLIER_POINTS_MAX);
+      whole = PointList.of(folder, from, one -> one.isBegunBy(history)).whole();
+    }
+    earlierWholeUnixMs = whole == null ? 0 : whole.endedUnixMs();
     PointName last = points.newest();
     nextNumber = Math.max(last == null ? 1 : last.number() + 1, history.getCheckedFrom());
     history
         .getWritersList()
         .forEach(one -> nextNumber = Math.max(nextNumber, one.getLastNumber() + 1));
-    folder.points(
-        0,
-        (first, modified) -> {
-          oldest = first;
-          return false;
-        });
+    findOldest();
     for (PointName own : points.candidates()) {
       if (continueAfter(own)) {
         break;

@@ -24,7 +24,8 @@ import java.util.concurrent.CompletableFuture;
  */
 public record BackupFirst(Router router, Backups backups) {
 
-  private static final Duration WAIT_MAX = Duration.ofSeconds(15);
+  /** On a slow line, the round in progress may take 20 s. */
+  private static final Duration WAIT_MAX = Duration.ofSeconds(30);
 
   /** Topics stay closed for at least 15 s after their backup. */
   private static final Duration DELETING_MAX = Duration.ofSeconds(12);

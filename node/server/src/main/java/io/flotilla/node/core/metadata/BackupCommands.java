@@ -120,6 +120,9 @@ record BackupCommands(MetadataState state) {
       next.clearForeignPoint().clearAcceptedUnixMs().clearAcceptedBelow();
       put(MetadataReader.pointWriters(batch).toBuilder().clearUploadedPoint(), batch);
     }
+    if (!wanted.getLoss().isEmpty()) {
+      next.setLoss(wanted.getLoss()).setLossUnixMs(timeMs);
+    }
     next.setUrl(wanted.getUrl()).setClusterId(wanted.getClusterId());
     state.putBackup(next.clearStoppedUnixMs().setIntervalMs(wanted.getIntervalMs()), batch);
   }

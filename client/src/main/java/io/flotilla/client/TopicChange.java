@@ -16,7 +16,7 @@ import java.util.Set;
  *     unchanged. Replicas are added or removed after the call returns
  * @param validateOnly check everything, change nothing
  * @param skipBackup while the {@linkplain Backups backup} runs, a change that may remove events
- *     first waits up to 15 s until they are restorable, or fails with BACKUP_INCOMPLETE. True: do
+ *     first waits up to 30 s until they are restorable, or fails with BACKUP_INCOMPLETE. True: do
  *     not wait
  * @param allowReorder while an ordered work group has the topic, added partitions are rejected with
  *     POLICY_VIOLATION, because a key could be processed in two partitions at once. True: add them

@@ -96,11 +96,11 @@ record BackupChanges(BackupNode node, BackupPeers peers) {
       if (before.getRun() != 0 && !(same && folder.exists())) {
         new EvictedTopics(node, peers).requireIn(folder, before.getRun());
       }
-      if (same && !folder.exists()) {
+      folder.create();
+      if (same && !writers.getUploadedPoint().isEmpty() && !folder.hasPoints()) {
         wanted = wanted.toBuilder().setLoss(folder.url("") + " was emptied").build();
         warnings.add(wanted.getLoss() + ": its earlier points are lost");
       }
-      folder.create();
       warnings.addAll(probe(folder));
       if (!same && before.getClusterId().equals(wanted.getClusterId())) {
         warnings.add(leave(node.folder(before), writers, readers));

@@ -48,6 +48,9 @@ final class LedGroups {
   /** Step 2 starts no segment after this time, so that a backlog does not hold up other groups. */
   private static final Duration SEGMENTS_MAX = Duration.ofSeconds(10);
 
+  /** Rewrites go on for this long while a round waits, or rounds in a row would starve them. */
+  private static final Duration REWRITING_MAX = Duration.ofSeconds(1);
+
   /** A step answers after this time at the latest. Groups that have not finished are behind. */
   static final Duration SAVING_MAX = Duration.ofSeconds(60);
 
@@ -77,13 +80,23 @@ final class LedGroups {
     this.rewrites =
         new Maintenance(
             threads.rewrites,
-            one -> locked(one, Duration.ZERO, own -> own.backup.maintain(), false),
+            one -> locked(one, Duration.ZERO, this::rewrite, false),
             GroupBackup::awaitsRewrites);
     this.maintenance =
         List.of(
             rewrites,
             new Maintenance(threads.evictions, one -> one.backup.evictions().step(), any -> false),
             new Maintenance(threads.checks, one -> one.backup.checks().step(), any -> false));
+  }
+
+  /** Returns whether there may be more to do. */
+  private boolean rewrite(Led one) {
+    long end = node.time().nanos() + REWRITING_MAX.toNanos();
+    boolean more = true;
+    while (more && node.time().nanos() - end < 0) {
+      more = one.backup.maintain();
+    }
+    return more;
   }
 
   /** What the writers of the present run share. Throws if it is another one. */

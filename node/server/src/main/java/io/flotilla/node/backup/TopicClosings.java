@@ -47,7 +47,7 @@ record TopicClosings(BackupNode node) {
   /** Opens topics whose deletion has not followed. The next call repeats a change that fails. */
   void reopenExpired() {
     long nowMs = node.time().unixMs();
-    long aheadMs = 4 * DELETING_MAX.toMillis(); // More than that comes from a wrong clock.
+    long aheadMs = 5 * DELETING_MAX.toMillis(); // More than that comes from a wrong clock.
     node.image().backup().getClosedList().stream()
         .filter(some -> some.getUntilUnixMs() < nowMs || some.getUntilUnixMs() > nowMs + aheadMs)
         .findFirst()

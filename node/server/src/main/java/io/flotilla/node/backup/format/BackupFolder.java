@@ -95,7 +95,11 @@ public record BackupFolder(Bucket bucket, String clusterId) {
 
   /** Whether it holds a backup. The loss of the marker alone does not hide one. */
   public boolean exists() {
-    return hasMarker() || (hasAny(ObjectNames.CATALOGS) && hasAny(ObjectNames.POINTS));
+    return hasMarker() || (hasAny(ObjectNames.CATALOGS) && hasPoints());
+  }
+
+  public boolean hasPoints() {
+    return hasAny(ObjectNames.POINTS);
   }
 
   private boolean hasAny(String folder) {

@@ -28,7 +28,6 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -69,7 +68,10 @@ public final class BucketChecks {
   /** If that is not enough, a look for all segments must have ended within this time. */
   private static final Duration ALL_SEEN_MAX = Duration.ofMinutes(10);
 
-  /** Slow looks in every round would leave no time for uploads, so one counts for a while. */
+  /**
+   * Slow looks in every round would leave no time for uploads, so one counts for a while, as long
+   * as the same topics are awaited.
+   */
   private static final Duration SLOW = Duration.ofSeconds(1);
 
   private static final Duration SLOW_LOOK_COUNTS = Duration.ofMinutes(1);
@@ -116,16 +118,17 @@ public final class BucketChecks {
   /** Takes a round's manifest, and checks what the round asks for. Throws if a part is missing. */
   void finished(Manifest now, RoundStep step) {
     manifest = now;
+    Set<Integer> awaited = Set.copyOf(step.getCheckedTopicIdsList());
+    if (!awaited.equals(slowTopicIds) || context.time().nanos() - slowUntilNanos >= 0) {
+      slowTopicIds = Set.of();
+    }
     if (step.getCheck() || segmentsDoubted.getAndSet(false)) {
       String missing = lookForParts(now);
       if (missing != null) {
         throw new FlotillaException(ErrorReason.ERROR_REASON_BACKUP_DAMAGED, missing);
       }
       long beganNanos = context.time().nanos();
-      Set<Integer> topicIds = new HashSet<>(step.getCheckedTopicIdsList());
-      if (beganNanos - slowUntilNanos < 0) {
-        topicIds.removeAll(slowTopicIds);
-      }
+      Set<Integer> topicIds = slowTopicIds.isEmpty() ? awaited : Set.of();
       List<PartitionId> all = partitions();
       List<PartitionId> asked = all.stream().filter(id -> topicIds.contains(id.topicId())).toList();
       List<Lost> wanted = new ArrayList<>();
@@ -138,7 +141,7 @@ public final class BucketChecks {
       BooleanSupplier inTime = () -> context.time().nanos() - endNanos < 0;
       lookFor(wanted, inTime);
       if (!asked.isEmpty() && context.time().nanos() - beganNanos > SLOW.toNanos()) {
-        slowTopicIds = Set.copyOf(step.getCheckedTopicIdsList());
+        slowTopicIds = awaited;
         slowUntilNanos = context.time().nanos() + SLOW_LOOK_COUNTS.toNanos();
       }
       boolean complete = asked.isEmpty() || (wanted.size() < NAMES_MAX && inTime.getAsBoolean());

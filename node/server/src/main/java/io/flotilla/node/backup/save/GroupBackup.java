@@ -60,7 +60,7 @@ public final class GroupBackup {
   private @Nullable ManifestWriter manifests; // Null = the next round begins a cycle.
   private long round;
   private long turns;
-  private boolean yielded;
+  private boolean pauses;
 
   /** This group in the newest point. */
   private PointGroup newest = PointGroup.getDefaultInstance();
@@ -196,7 +196,7 @@ public final class GroupBackup {
           all.stream()
               .filter(one -> image.isHidden(one.id.topicId()))
               .forEach(PartitionBackup::noteGroups);
-          upload(all, writer, yields(all, step) ? () -> false : inTime);
+          upload(all, writer, paused(all, step), inTime);
           Manifest manifest = writer.finish();
           all.forEach(one -> accounted.merge(one.id, one.listedEnd(), Math::max));
           checks.finished(manifest, step);
@@ -216,22 +216,14 @@ public final class GroupBackup {
   }
 
   /**
-   * Whether a backlog pauses for this round, because a caller waits for other topics. It never
-   * pauses twice in a row.
+   * The backlogs that skip this round, since a caller waits for other topics. Never two in a row.
    */
-  private boolean yields(List<PartitionBackup> all, RoundStep step) {
+  private Set<PartitionBackup> paused(List<PartitionBackup> all, RoundStep step) {
     Set<Integer> awaited = Set.copyOf(step.getCheckedTopicIdsList());
-    long little = context.uploads().segmentBytes() / 16;
-    yielded =
-        !yielded
-            && !awaited.isEmpty()
-            && all.stream().anyMatch(one -> one.lag() != null)
-            && all.stream()
-                    .filter(one -> awaited.contains(one.id.topicId()))
-                    .mapToLong(PartitionBackup::waitingBytes)
-                    .sum()
-                <= little;
-    return yielded;
+    pauses = !pauses && !awaited.isEmpty();
+    return all.stream()
+        .filter(one -> pauses && one.lag() != null && !awaited.contains(one.id.topicId()))
+        .collect(Collectors.toSet());
   }
 
   /** Commits an entry in any case, so that the cut has all that was acknowledged. */
@@ -273,7 +265,11 @@ public final class GroupBackup {
   }
 
   /** Quiet partitions go first, and may send a little even if busy groups have used the time up. */
-  private void upload(List<PartitionBackup> all, ManifestWriter writer, BooleanSupplier inTime) {
+  private void upload(
+      List<PartitionBackup> all,
+      ManifestWriter writer,
+      Set<PartitionBackup> paused,
+      BooleanSupplier inTime) {
     SegmentWriter segments = new SegmentWriter(context, raftGroup, writer.cycle(), this::commit);
     List<PartitionBackup> due = new ArrayList<>();
     long allowance = context.uploads().segmentBytes() / 8;
@@ -288,7 +284,8 @@ public final class GroupBackup {
         one.addSegment(segments);
       }
     }
-    addSegments(due, segments, inTime);
+    addSegments(due.stream().filter(one -> !paused.contains(one)).toList(), segments, inTime);
+    due.forEach(PartitionBackup::segmentsAdded);
     if (writer.finished().getParts() == 0 && !due.stream().allMatch(one -> one.covers(newest))) {
       throw stillUploading(); // The next point would have less than the last one.
     }
@@ -312,7 +309,6 @@ public final class GroupBackup {
       }
     }
     segments.finish();
-    due.forEach(PartitionBackup::segmentsAdded);
   }
 
   private static FlotillaException stillUploading() {

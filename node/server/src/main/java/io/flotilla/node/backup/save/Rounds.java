@@ -119,8 +119,9 @@ public final class Rounds {
   }
 
   /** Takes the oldest point that the collector has left. Any thread may call it. */
-  public void collected(PointName kept) {
-    oldest = kept;
+  public synchronized void collected(PointName kept) {
+    PointName known = oldest;
+    oldest = known == null || known.number() <= kept.number() ? kept : known;
   }
 
   /**
@@ -243,7 +244,7 @@ public final class Rounds {
                   && first.endedUnixMs() > windowMs) {
                 newLoss = context.folder().url(ObjectNames.point(known)) + " is missing";
               }
-              oldest = first;
+              collected(first);
               return false;
             });
   }

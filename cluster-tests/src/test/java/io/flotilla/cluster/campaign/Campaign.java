@@ -12,6 +12,7 @@ import io.flotilla.cluster.harness.TestBucket;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.FullLoad;
 import io.flotilla.cluster.workload.JobLoad;
+import io.flotilla.cluster.workload.OldTopics;
 import io.flotilla.cluster.workload.Target;
 import io.flotilla.cluster.workload.TieredLoad;
 import java.io.IOException;
@@ -310,7 +311,7 @@ final class Campaign {
 
   private void delete(String topic) {
     try (FlotillaClient client = cluster.login().client()) {
-      client.admin().deleteTopic(topic);
+      OldTopics.delete(client, topic);
     }
   }
 

@@ -56,7 +56,7 @@ class SoakTest {
 
   private final Duration length = Duration.ofMinutes(Long.getLong(MINUTES, 0));
 
-  /** The backup's window, and the longest wait for compaction. Many of them fit into a run. */
+  /** The backup's window. Many of them fit into a run. */
   private final Duration cycle = Duration.ofSeconds(Math.min(180, 60 + length.toMinutes()));
 
   private final Path reports = NodeProcess.home().resolve("cluster-tests/target/soak");
@@ -120,7 +120,7 @@ class SoakTest {
     TopicSettings compacted =
         none.withCleanup(Cleanup.COMPACT)
             .withCompactionLagMin(Duration.ZERO)
-            .withCompactionLagMax(cycle);
+            .withCompactionLagMax(cycle.plus(length.dividedBy(20))); // A round rewrites all.
     return List.of(
         bySize("medium", none, 228, 80),
         bySize("long", none, 60, 125 - keys * KEY_BYTES / 1_000_000),

@@ -148,7 +148,8 @@ public final class JobLoad implements AutoCloseable {
         SETTLE_MAX,
         () -> client.admin().describeGroup(jobs.group).members().isEmpty());
     client.admin().deleteGroup(jobs.group);
-    client.admin().deleteTopics(List.of(jobs.topic, jobs.deadLetterTopic));
+    OldTopics.delete(client, jobs.topic);
+    OldTopics.delete(client, jobs.deadLetterTopic);
   }
 
   @Override

@@ -221,6 +221,7 @@ final class PartitionVerifier {
 
   private void accept(Map<VerifiedReplica, DigestReplicaResponse> responses) {
     responses.forEach(VerifiedReplica::add);
+    compactionAttempts = 0;
     at = responses.values().iterator().next().getReachedOffset();
   }
 

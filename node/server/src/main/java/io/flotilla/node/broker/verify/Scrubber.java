@@ -237,6 +237,9 @@ public final class Scrubber implements AutoCloseable {
   private Map<Integer, Response> askThrottled(
       Collection<Integer> nodes, DigestReplicaRequest request) {
     Map<Integer, Response> responses = ask(nodes, request);
+    if (request.getBytesMax() == ReplicaDigests.BYTES_MAX) {
+      return responses; // The other replicas read a range that was charged for the first one.
+    }
     long bytes = 0;
     for (Response one : responses.values()) {
       bytes = Math.max(bytes, one.response() == null ? 0 : one.response().getBytes());

@@ -42,7 +42,10 @@ public enum Table {
   KEYS,
   /** Place (8), first offset of a batch (8), first delta (8) → SupersededEvents, still in it. */
   SUPERSEDED,
-  /** Place (8), when it may be deleted (8), offset of the tombstone (8) → its shortened key. */
+  /**
+   * Place (8), when it may be deleted (8), offset of the tombstone (8) → its shortened key. The
+   * time is Long.MAX_VALUE until its retention begins.
+   */
   TOMBSTONES,
   /** Place (8), consumer group's name → OffsetState: the group's committed offset. */
   COMMITTED_OFFSETS,

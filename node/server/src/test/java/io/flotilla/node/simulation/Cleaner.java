@@ -49,6 +49,7 @@ final class Cleaner {
             .setTimeUnixMs(nowMs)
             .setTombstonesExpireUnixMs(nowMs + topic.settings().getTombstoneRetentionMs())
             .setBytesMax(STEP_BYTES)
+            .setDateTombstonesLast(true)
             .build();
     world.propose(
         PartitionCommand.newBuilder().setPartitionId(id.toLong()).setCompact(step).build(),

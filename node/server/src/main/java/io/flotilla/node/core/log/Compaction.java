@@ -16,6 +16,8 @@ import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * One step of log compaction: a bounded amount of work that every replica does identically, in this
@@ -27,6 +29,8 @@ import java.util.List;
  *   <li>Expire: tombstones whose retention has expired are marked as superseded, unless they
  *       already are.
  *   <li>Clean: superseded events are removed from their batches ({@link SupersededRows}).
+ *   <li>Date: the retention of new tombstones begins. Cleaning may come hours after indexing, and a
+ *       reader who has seen a value needs the whole time to reach its tombstone (KAFKA-4529).
  *   <li>Sweep: keys whose latest event was trimmed are deleted ({@link KeyRows}).
  * </ol>
  *
@@ -45,6 +49,9 @@ final class Compaction {
 
   /** The least that an event or a row of a table takes of a step's bytes. */
   static final int ITEM_BYTES = 64;
+
+  /** The expiry time in the row of a tombstone whose retention has not begun. */
+  private static final long UNDATED = Long.MAX_VALUE;
 
   private static final int TOMBSTONES_A_STEP = 1_000;
   private static final int KEYS_SWEPT_A_STEP = 2_000;
@@ -88,7 +95,7 @@ final class Compaction {
     boolean expired = indexed && expireTombstones();
     superseded.write();
     boolean cleaned = expired && superseded.clean(logStartOffset, bytesMax - indexCost);
-    boolean swept = cleaned && sweep();
+    boolean swept = cleaned && dateTombstones() && sweep();
     return !swept;
   }
 
@@ -164,22 +171,54 @@ final class Compaction {
       long offset = BatchOffsets.of(stored, i);
       if (event.hasKey() && offset >= logStartOffset) {
         ByteString key = KeyRows.shortened(event.getKey());
-        supersedeBefore(offset, key);
+        boolean supersedes = supersedeBefore(offset, key);
         keys.put(key, offset, stored.getBaseOffset());
         if (!event.hasValue()) {
-          byte[] row = Keys.of(place.number(), command.getTombstonesExpireUnixMs(), offset);
-          batch.put(Table.TOMBSTONES, row, key.toByteArray());
-          firstTombstone.added(row);
+          addTombstone(offset, key.toByteArray(), supersedes && command.getDateTombstonesLast());
         }
       }
     }
   }
 
-  private void supersedeBefore(long offset, ByteString key) {
-    var latest = keys.get(key);
-    if (latest != null && latest.getOffset() >= logStartOffset && latest.getOffset() < offset) {
-      superseded.add(latest.getBaseOffset(), latest.getOffset());
+  private void addTombstone(long offset, byte[] key, boolean undated) {
+    byte[] row =
+        Keys.of(place.number(), undated ? UNDATED : command.getTombstonesExpireUnixMs(), offset);
+    batch.put(Table.TOMBSTONES, row, key);
+    firstTombstone.added(row);
+    if (undated && state.getUndatedTombstoneOffset() == 0) {
+      state.setUndatedTombstoneOffset(offset);
     }
+  }
+
+  private boolean dateTombstones() {
+    if (state.getUndatedTombstoneOffset() == 0) {
+      return true;
+    }
+    byte[] from = Keys.of(place.number(), UNDATED, state.getUndatedTombstoneOffset());
+    Map<Long, byte[]> found = new TreeMap<>();
+    try (View.Cursor rows = batch.scan(Table.TOMBSTONES, from, place.to())) {
+      while (found.size() < TOMBSTONES_A_STEP && rows.next()) {
+        found.put(Keys.number(rows.key(), 2), rows.value());
+      }
+      boolean more = found.size() == TOMBSTONES_A_STEP && rows.next();
+      state.setUndatedTombstoneOffset(more ? Keys.number(rows.key(), 2) : 0);
+    }
+    found.forEach(
+        (offset, key) -> {
+          batch.delete(Table.TOMBSTONES, Keys.of(place.number(), UNDATED, offset));
+          addTombstone(offset, key, false);
+        });
+    return state.getUndatedTombstoneOffset() == 0;
+  }
+
+  /** Returns whether the key has an earlier event. */
+  private boolean supersedeBefore(long offset, ByteString key) {
+    var latest = keys.get(key);
+    if (latest == null || latest.getOffset() < logStartOffset || latest.getOffset() >= offset) {
+      return false;
+    }
+    superseded.add(latest.getBaseOffset(), latest.getOffset());
+    return true;
   }
 
   private boolean expireTombstones() {

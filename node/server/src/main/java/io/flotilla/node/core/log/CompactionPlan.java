@@ -93,6 +93,7 @@ public record CompactionPlan(long upTo, boolean due) {
     byte[] to = Keys.of(place.number(), Math.max(0, nowMs) + 1);
     try (View.Cursor expired = view.scan(Table.TOMBSTONES, from, to)) {
       return state.getCompaction().getSupersededEvents() > 0
+          || state.getCompaction().getUndatedTombstoneOffset() > 0
           || (expired.next() && Compaction.mayExpire(state, expired.key()));
     }
   }

@@ -84,6 +84,7 @@ class CompactedLog {
     return Compact.newBuilder()
         .setUpToOffset(upTo)
         .setTimeUnixMs(nowMs)
+        .setDateTombstonesLast(true)
         .setTombstonesExpireUnixMs(nowMs + GRACE_MS)
         .setBytesMax(Compaction.BYTES_MAX)
         .build();

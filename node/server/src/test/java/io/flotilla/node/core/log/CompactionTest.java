@@ -15,6 +15,7 @@ import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests each of Kafka's guarantees for log compaction. */
@@ -265,5 +266,24 @@ class CompactionTest extends CompactedLog {
     machine.announced.clear();
     append("a=4");
     assertThat(machine.announced).isEmpty();
+  }
+
+  @Test
+  void theRetentionOfTombstonesBeginsWhenTheirValuesAreGone() {
+    append(IntStream.range(0, 2_500).mapToObj(key -> key + "=value").toArray(String[]::new));
+    compact(2_500);
+    append(IntStream.range(0, 2_500).mapToObj(String::valueOf).toArray(String[]::new));
+    append("other=1");
+    apply(command(5_001).toBuilder().setBytesMax(1).build());
+    assertThat(log()).as("the tombstones are indexed, and nothing is removed").hasSize(5_001);
+
+    nowMs += 10 * GRACE_MS;
+    machine.reopen();
+    compact(5_001);
+    assertThat(log()).hasSize(2_501).startsWith("2500 0");
+
+    nowMs += GRACE_MS;
+    compact(5_001);
+    assertThat(log()).containsExactly("5000 other=1");
   }
 }

@@ -45,6 +45,11 @@ final class CompactionRound {
     return log.getAppendedBytes() - dirty + Math.max(PASS_BYTES_MIN, log.getStoredBytes() - dirty);
   }
 
+  /** The next steps index nothing more until what was found is removed. */
+  void endPass() {
+    passEndBytes = 0;
+  }
+
   /** The offset that the next step names. */
   long stepEnd() {
     return last.getIndexedBytes() < passEndBytes ? upTo : last.getIndexedOffset();

@@ -6,8 +6,10 @@ import com.google.common.primitives.Ints;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.flotilla.node.core.log.CompactionPlan;
 import io.flotilla.node.core.log.CompactionRules;
+import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.Compact;
+import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.task.TaskThread;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -16,7 +18,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +32,7 @@ import org.slf4j.LoggerFactory;
 final class Compactor {
   private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
 
-  /** Below this feature level, replicas read 64 KiB at least. */
+  /** Below this feature level, replicas read 64 KiB at least, and date tombstones at once. */
   private static final int SMALL_STEPS_LEVEL = 3;
 
   private static final int STEP_BYTES_MIN = 16 << 10;
@@ -65,13 +67,13 @@ final class Compactor {
 
   private final TaskThread thread;
   private final CleanupLog log;
-  private final IntSupplier featureLevel;
+  private final Supplier<MetadataImage> image;
 
   /**
    * @param thread proposes the next step, because the apply thread must not be blocked
    */
-  Compactor(TaskThread thread, IntSupplier featureLevel) {
-    this.featureLevel = featureLevel;
+  Compactor(TaskThread thread, Supplier<MetadataImage> image) {
+    this.image = image;
     this.log = new CleanupLog("compaction ended", thread);
     this.thread = thread;
   }
@@ -115,17 +117,17 @@ final class Compactor {
       waiting.remove(group);
       return;
     }
-    Job job =
-        jobs.stream()
-            .filter(one -> !one.partition.cleanup().isCompactionHeld())
-            .findFirst()
-            .orElse(null);
+    Job job = jobs.stream().filter(one -> mayStep(one.partition)).findFirst().orElse(null);
     if (job == null) { // They stay, and count as backlog.
       var unused = thread.after(HELD_PAUSE, () -> step(group));
       return;
     }
     jobs.remove(job);
-    job.step.setSmall(featureLevel.getAsInt() >= SMALL_STEPS_LEVEL);
+    boolean current = image.get().featureLevel() >= SMALL_STEPS_LEVEL;
+    job.step.setSmall(current).setDateTombstonesLast(current);
+    if (job.partition.cleanup().isCompactionHeld()) {
+      job.round.endPass();
+    }
     long beganNanos = System.nanoTime();
     var unused =
         job.partition
@@ -140,6 +142,14 @@ final class Compactor {
                 })
             .exceptionally(fault -> interrupted(job, fault))
             .thenApply(pause -> thread.after(pause, () -> step(group)));
+  }
+
+  /** A new run of the backup holds a partition until it has no superseded events. Those must go. */
+  private boolean mayStep(Partition partition) {
+    PartitionState state = partition.state();
+    return !partition.cleanup().isCompactionHeld()
+        || (state.getBackup().getRun() < image.get().backup().getRun()
+            && state.getCompaction().getSupersededEvents() > 0);
   }
 
   /** Returns the pause before the group's next step. */

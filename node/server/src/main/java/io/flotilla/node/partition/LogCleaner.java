@@ -67,7 +67,7 @@ public final class LogCleaner implements AutoCloseable {
     this.image = image;
     this.defaults = defaults;
     this.time = time;
-    this.compactor = new Compactor(thread, () -> image.get().featureLevel());
+    this.compactor = new Compactor(thread, image);
   }
 
   public void start(Duration every) {
@@ -179,6 +179,7 @@ public final class LogCleaner implements AutoCloseable {
               .setPartitionId(partition.id().toLong())
               .setEndBackup(EndBackup.newBuilder().setRun(now.backup().getRun()))
               .build();
+      partition.cleanup().holdCompaction(false);
       var unused = partition.committer().command(end); // The next check repeats a failed one.
     }
   }

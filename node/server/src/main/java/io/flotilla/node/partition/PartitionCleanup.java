@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 public final class PartitionCleanup {
 
   /** A hold ends by itself, in case its owner has failed. */
-  private static final Duration HOLD_MAX = Duration.ofMinutes(2);
+  private static final Duration HOLD_MAX = Duration.ofMinutes(10);
 
   private final Partition partition;
   private final LogReader reader;
@@ -63,7 +63,7 @@ public final class PartitionCleanup {
     return reader.compactionPlan(rules, nowMs);
   }
 
-  /** Stops or resumes compaction, while the backup replaces segments. */
+  /** Stops or resumes compaction, while the backup begins or replaces segments. */
   public void holdCompaction(boolean hold) {
     heldUntilNanos = System.nanoTime() + (hold ? HOLD_MAX.toNanos() : 0);
   }
@@ -77,9 +77,7 @@ public final class PartitionCleanup {
     if (!partition.leads()) {
       return partition.notLeader();
     }
-    if (isCompactionHeld()) {
-      return CompletableFuture.completedFuture(false);
-    }
+
     return partition
         .committer()
         .compact(partition.id(), step)

@@ -148,8 +148,7 @@ final class RecoverCommand extends ClusterAction<RecoverCommand.Output> {
               + (whole == null ? "." : ": it has all up to " + Json.time(whole) + ".");
     }
     String at = Json.time(now);
-    List<String> lines =
-        new ArrayList<>(List.of(intro + " After the recovery, restore them with:"));
+    List<String> lines = new ArrayList<>(List.of(intro + " Restore them after the recovery:"));
     plan.partitions().stream()
         .map(ClusterRecovery.Copy::topic)
         .distinct()
@@ -158,7 +157,11 @@ final class RecoverCommand extends ClusterAction<RecoverCommand.Output> {
                 lines.add(
                     "  flotilla topic restore %s --at %s --partial --as %1$s-lost"
                         .formatted(topic, at)));
-    return plan.partitions().isEmpty() ? List.of() : lines;
+    if (plan.metadataNode() != null) {
+      lines.add("It may also have topics that the kept metadata does not know. Restore them with");
+      lines.add("--at " + at + "; flotilla backup accept --dry-run names them.");
+    }
+    return lines.size() == 1 ? List.of() : lines;
   }
 
   private List<Integer> ask(ClusterRecovery plan, Terminal terminal) throws IOException {

@@ -87,9 +87,10 @@ class LostObjectsTest {
         .contains("may be damaged");
   }
 
-  @Test
-  void aDeletionAlsoNoticesASegmentThatWasCutShort() {
-    objects.put(named("/s-").get(0), ByteString.EMPTY);
+  @ParameterizedTest
+  @ValueSource(strings = {"/s-", "/m-"})
+  void aDeletionAlsoNoticesAnObjectThatWasCutShort(String kind) {
+    named(kind).forEach(name -> objects.put(name, requireNonNull(objects.get(name, 0, 10))));
 
     source.run(0, "topic delete orders --yes");
     source.run(0, "topic restore orders");
@@ -142,6 +143,29 @@ class LostObjectsTest {
     eventually(() -> source.status().getLoss(), loss -> loss.contains(segment));
     source.now();
     assertThat(source.verify()).isEmpty();
+  }
+
+  @Test
+  void aSegmentThatARestoreCannotReadIsReplaced(@TempDir Path other) throws Exception {
+    try (var unverified = new BackedCluster(1, other)) {
+      unverified.create("orders");
+      unverified.publish("orders", "a");
+      unverified.start(url, Duration.ofDays(7));
+      unverified.now();
+      String segment =
+          named(unverified.status().getClusterId()).stream()
+              .filter(name -> name.contains("/s-"))
+              .findAny()
+              .orElseThrow();
+      objects.put(
+          segment, ByteString.copyFrom(new byte[requireNonNull(objects.get(segment)).size()]));
+
+      unverified.run(1, "topic restore orders --as copy");
+      unverified.now();
+
+      assertThat(unverified.status().getLoss()).contains(segment);
+      assertThat(unverified.verify()).noneMatch(problem -> problem.contains(segment));
+    }
   }
 
   @Test

@@ -85,7 +85,8 @@ class KafkaRestoreTest {
         consumer.commitSync(Map.of(ORDERS, new OffsetAndMetadata(2, "note of " + group)));
       }
     }
-    atSource.admin().backups().start(url.toString(), null, Duration.ofMillis(200));
+    var started = atSource.admin().backups().start(url.toString(), null, Duration.ofMillis(200));
+    assertThat(started.toString()).contains("flotilla node tokens --disable");
     beforeLeaving = backUpNow();
     atSource.access().deleteToken("leaver", tokenId("leaver"));
     backUpNow();

@@ -102,6 +102,11 @@ record BackupChanges(BackupNode node, BackupPeers peers) {
         warnings.add(wanted.getLoss() + ": its earlier points are lost");
       }
       warnings.addAll(probe(folder));
+      if (node.config().security().secured() && !image.joinTokens().getDisabled()) {
+        warnings.add(
+            "a stolen administrator's token can add a node, and so delete this backup. Turn on"
+                + " the bucket's versioning, or run flotilla node tokens --disable");
+      }
       if (!same && before.getClusterId().equals(wanted.getClusterId())) {
         warnings.add(leave(node.folder(before), writers, readers));
       }

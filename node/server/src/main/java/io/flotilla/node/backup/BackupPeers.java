@@ -4,8 +4,10 @@ import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.flotilla.node.backup.format.Waiting;
+import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.BackupPeerServiceGrpc;
+import io.flotilla.proto.internal.v1.DamagedObject;
 import io.flotilla.proto.internal.v1.RunBackupTaskRequest;
 import io.flotilla.proto.internal.v1.RunBackupTaskResponse;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -26,6 +28,8 @@ record BackupPeers(
     Function<RunBackupTaskRequest, CompletableFuture<RunBackupTaskResponse>> here) {
 
   private static final Logger LOG = LoggerFactory.getLogger(BackupPeers.class);
+
+  private static final Duration REPORT_MAX = Duration.ofSeconds(5);
 
   /** The response needs time to travel. */
   private static final Duration MARGIN = Duration.ofSeconds(3);
@@ -74,6 +78,24 @@ record BackupPeers(
   /** Like {@link #run}, and blocks. */
   RunBackupTaskResponse call(int nodeId, RunBackupTaskRequest.Builder task, Duration max) {
     return await(run(nodeId, task, max));
+  }
+
+  /** Tells the leader that has written an object. Blocks. */
+  void reportDamage(DamagedObject object) {
+    RaftGroupInfo group = node.image().group(object.getRaftGroup());
+    try {
+      call(
+          group == null
+              ? node.router().metadataLeader().nodeId(node.router().nodeId())
+              : node.leaderOf(group),
+          RunBackupTaskRequest.newBuilder().setDamaged(object),
+          REPORT_MAX);
+    } catch (FlotillaException why) {
+      LOG.warn(
+          "a damaged object is not replaced raftGroup={}: {}",
+          object.getRaftGroup(),
+          why.getMessage());
+    }
   }
 
   /** Waits for a task, which has its own time limit. */

@@ -9,7 +9,6 @@ import io.flotilla.node.config.BackupConfig;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.MetadataLimits;
-import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.DamagedObject;
@@ -42,7 +41,6 @@ public final class Backups implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Backups.class);
   private static final Duration RECONCILE_EVERY = Duration.ofMillis(500);
   private static final Duration START_RETRY = Duration.ofSeconds(10);
-  private static final Duration REPORT_MAX = Duration.ofSeconds(5);
 
   private final BackupNode node;
   private final BackupThreads threads = new BackupThreads();
@@ -304,20 +302,7 @@ public final class Backups implements AutoCloseable {
 
   /** Reports a damaged object of this cluster's backup to the leader that has written it. */
   public void reportDamage(DamagedObject object) {
-    RaftGroupInfo group = node.image().group(object.getRaftGroup());
-    try {
-      peers.call(
-          group == null
-              ? node.router().metadataLeader().nodeId(node.router().nodeId())
-              : node.leaderOf(group),
-          RunBackupTaskRequest.newBuilder().setDamaged(object),
-          REPORT_MAX);
-    } catch (FlotillaException why) {
-      LOG.warn(
-          "a damaged object is not replaced raftGroup={}: {}",
-          object.getRaftGroup(),
-          why.getMessage());
-    }
+    peers.reportDamage(object);
   }
 
   /** Runs a task of this or another node. Never fails: a rejection is part of the response. */

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.common.collect.Lists;
 import com.google.common.math.LongMath;
+import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.restore.RestoreTarget;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
@@ -13,6 +14,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.ImageWait;
+import io.flotilla.proto.internal.v1.DamagedObject;
 import io.flotilla.proto.internal.v1.RunBackupTaskRequest;
 import io.flotilla.proto.internal.v1.RunBackupTaskResponse;
 import io.flotilla.proto.state.v1.AlterRestore;
@@ -225,5 +227,13 @@ record ClusterTarget(BackupNode node, BackupPeers peers) implements RestoreTarge
       sum = LongMath.saturatedAdd(sum, node.disks().spareBytes(id));
     }
     return sum;
+  }
+
+  @Override
+  public void damaged(BackupFolder folder, DamagedObject object) {
+    if (image().backsUp(node.clusterId())
+        && folder.url("").equals(node.folder(image().backup()).url(""))) {
+      peers.reportDamage(object);
+    }
   }
 }

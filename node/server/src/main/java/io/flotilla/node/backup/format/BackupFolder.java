@@ -276,7 +276,7 @@ public record BackupFolder(Bucket bucket, String clusterId) {
    * Which of some objects a folder lacks, or has with a wrong size. It lists only the pages that
    * should have them.
    *
-   * @param bytes their sizes by name; 0 = any but zero
+   * @param bytes their sizes by name
    * @param inTime if false, the later names are not looked for
    */
   public List<String> missing(String folder, Map<String, Long> bytes, BooleanSupplier inTime) {
@@ -297,7 +297,7 @@ public record BackupFolder(Bucket bucket, String clusterId) {
             missing.addAll(wanted.headSet(one.name()));
             wanted.headSet(one.name()).clear();
             Long size = bytes.get(one.name());
-            if (size != null && (size == 0 ? one.bytes() == 0 : one.bytes() != size)) {
+            if (size != null && one.bytes() != size) {
               missing.add(one.name());
             }
             others.set(wanted.remove(one.name()) ? 0 : others.get() + 1);

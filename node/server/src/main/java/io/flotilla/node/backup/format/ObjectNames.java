@@ -57,7 +57,7 @@ public final class ObjectNames {
     return GROUPS + raftGroup + "/";
   }
 
-  private static String cycle(long raftGroup, Cycle cycle) {
+  public static String cycle(long raftGroup, Cycle cycle) {
     return group(raftGroup) + format("%016d-%016x/", cycle.getNumber(), cycle.getRandom());
   }
 

@@ -5,6 +5,7 @@ import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.ManifestIndex;
 import io.flotilla.node.backup.format.SegmentFile;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.internal.v1.DamagedObject;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.ImportBatches;
 import io.flotilla.proto.state.v1.Segment;
@@ -35,7 +36,7 @@ record EventImport(
     RestoreContext context,
     ImportBuffer.Commit commit,
     @Nullable Consumer<String> gaps,
-    BiConsumer<PartitionCopy, Segment> damaged) {
+    Consumer<DamagedObject> damaged) {
 
   /** Afterwards each partition is complete, or has its failure. */
   void run(List<PartitionCopy> all) {
@@ -128,7 +129,12 @@ record EventImport(
       if (!BackupFolder.isDamage(why)) {
         throw why;
       }
-      damaged.accept(copy, segment);
+      damaged.accept(
+          DamagedObject.newBuilder()
+              .setRaftGroup(copy.index.raftGroup())
+              .setPartitionId(copy.source.toLong())
+              .setSegment(segment)
+              .build());
       long from = Math.max(copy.needed(), segment.getFirstOffset());
       lack(
           copy,

@@ -1,7 +1,9 @@
 package io.flotilla.node.backup.restore;
 
+import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.internal.v1.DamagedObject;
 import io.flotilla.proto.state.v1.AlterRestore;
 import io.flotilla.proto.state.v1.AlterTopic;
 import io.flotilla.proto.state.v1.AppendOutcome;
@@ -36,4 +38,9 @@ public interface RestoreTarget {
 
   /** The bytes that all disks can still take; Long.MAX_VALUE if that is not known. */
   long spareBytes();
+
+  /**
+   * A restore could not read an object. If this cluster's backup has written it, it is replaced.
+   */
+  void damaged(BackupFolder folder, DamagedObject object);
 }

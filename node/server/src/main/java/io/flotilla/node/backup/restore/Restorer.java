@@ -9,6 +9,7 @@ import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.internal.v1.DamagedObject;
 import io.flotilla.proto.state.v1.AlterRestore;
 import io.flotilla.proto.state.v1.CatalogTopic;
 import io.flotilla.proto.state.v1.Point;
@@ -47,6 +48,7 @@ public final class Restorer {
   private final RestoreTarget target;
   private final RestoreContext context;
   private final Set<String> gaps = ConcurrentHashMap.newKeySet();
+  private final Set<DamagedObject> reported = ConcurrentHashMap.newKeySet();
   private final Standby standby;
 
   private @Nullable SavedCluster saved;
@@ -218,11 +220,7 @@ public final class Restorer {
   void importEvents(RestoreJob job, List<PartitionCopy> partitions) {
     EventImport events =
         new EventImport(
-            folder,
-            context,
-            target::commit,
-            job.getPartial() ? this::gap : null,
-            (copy, segment) -> {});
+            folder, context, target::commit, job.getPartial() ? this::gap : null, this::report);
     events.run(partitions);
     partitions.stream()
         .filter(one -> one.lags && !job.getFollow() && one.saved.log().hasSchedule())
@@ -232,6 +230,13 @@ public final class Restorer {
         .run(
             partitions.stream().filter(one -> !one.lags || !job.getFollow()).toList(),
             this::recordLack);
+  }
+
+  /** Each attempt meets the same objects. */
+  private void report(DamagedObject object) {
+    if (reported.size() < MetadataLimits.RESTORE_NOTES_MAX && reported.add(object)) {
+      target.damaged(folder, object);
+    }
   }
 
   /** The next leader may have to decide on a standby's promotion without the bucket. */

@@ -8,7 +8,6 @@ import io.flotilla.proto.state.v1.CatalogTopic;
 import io.flotilla.proto.state.v1.ImportBatches;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PointGroup;
-import io.flotilla.proto.state.v1.Segment;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -84,7 +83,7 @@ public final class Verification {
                 .build());
       }
     }
-    new EventImport(saved.folder(), context, this::count, this::problem, this::report).run(all);
+    new EventImport(saved.folder(), context, this::count, this::problem, damaged).run(all);
     return List.copyOf(problems);
   }
 
@@ -92,15 +91,6 @@ public final class Verification {
     if (problems.size() < PROBLEMS_MAX) {
       problems.add(what);
     }
-  }
-
-  private void report(PartitionCopy copy, Segment segment) {
-    damaged.accept(
-        DamagedObject.newBuilder()
-            .setRaftGroup(copy.index.raftGroup())
-            .setPartitionId(copy.source.toLong())
-            .setSegment(segment)
-            .build());
   }
 
   private List<AppendOutcome> count(List<PartitionCommand> commands) {

@@ -7,6 +7,7 @@ import com.google.common.primitives.Longs;
 import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.backup.format.SegmentFile;
 import io.flotilla.node.backup.save.LostSegments.Lost;
+import io.flotilla.node.bucket.Bucket;
 import io.flotilla.node.core.log.EvictedPart;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.metadata.MetadataImage;
@@ -17,6 +18,7 @@ import io.flotilla.node.store.Snapshot;
 import io.flotilla.proto.internal.v1.GroupSaved;
 import io.flotilla.proto.internal.v1.RoundStep;
 import io.flotilla.proto.state.v1.BackupState;
+import io.flotilla.proto.state.v1.Cycle;
 import io.flotilla.proto.state.v1.Manifest;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -28,6 +30,7 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -38,6 +41,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +73,11 @@ public final class BucketChecks {
   private static final Duration ALL_SEEN_MAX = Duration.ofMinutes(10);
 
   /**
+   * Or within this multiple of its duration, since one thread looks for all Raft groups in turn.
+   */
+  private static final int ALL_SEEN_DURATIONS_MAX = 30;
+
+  /**
    * Slow looks in every round would leave no time for uploads, so one counts for a while, as long
    * as the same topics are awaited.
    */
@@ -84,6 +93,7 @@ public final class BucketChecks {
   private volatile Manifest manifest = Manifest.getDefaultInstance();
   private volatile String problem = "";
   private volatile long allSeenUntilNanos;
+  private volatile boolean lookWanted;
 
   /** Whether the next round checks the manifest, because segments were doubted. */
   private final AtomicBoolean segmentsDoubted = new AtomicBoolean();
@@ -91,10 +101,12 @@ public final class BucketChecks {
   // Confined to the rounds.
   private Set<Integer> slowTopicIds = Set.of();
   private long slowUntilNanos;
+  private Set<Integer> unseenTopicIds = Set.of();
 
   // Confined to the thread of step.
   private final Deque<Runnable> reads = new ArrayDeque<>();
   private long nextSlot;
+  private long slotsATurn = 1;
 
   BucketChecks(SaveContext context, long raftGroup, LeaderLog log, LostSegments lost) {
     this.context = context;
@@ -116,14 +128,15 @@ public final class BucketChecks {
   }
 
   /** Takes a round's manifest, and checks what the round asks for. Throws if a part is missing. */
-  void finished(Manifest now, RoundStep step) {
+  void finished(Manifest now, Map<String, Long> partBytes, RoundStep step) {
     manifest = now;
     Set<Integer> awaited = Set.copyOf(step.getCheckedTopicIdsList());
     if (!awaited.equals(slowTopicIds) || context.time().nanos() - slowUntilNanos >= 0) {
       slowTopicIds = Set.of();
     }
+    unseenTopicIds = slowTopicIds.isEmpty() ? Set.of() : unseenTopicIds;
     if (step.getCheck() || segmentsDoubted.getAndSet(false)) {
-      String missing = lookForParts(now);
+      String missing = lookForParts(now, partBytes);
       if (missing != null) {
         throw new FlotillaException(ErrorReason.ERROR_REASON_BACKUP_DAMAGED, missing);
       }
@@ -145,10 +158,15 @@ public final class BucketChecks {
         slowUntilNanos = context.time().nanos() + SLOW_LOOK_COUNTS.toNanos();
       }
       boolean complete = asked.isEmpty() || (wanted.size() < NAMES_MAX && inTime.getAsBoolean());
-      if (!complete && context.time().nanos() - allSeenUntilNanos >= 0) {
-        lost.doubts.compareAndSet(0, 1);
+      if (!complete && !isAllSeen()) {
+        unseenTopicIds = asked.stream().map(PartitionId::topicId).collect(Collectors.toSet());
+        lookWanted = true;
       }
     }
+  }
+
+  private boolean isAllSeen() {
+    return context.time().nanos() - allSeenUntilNanos < 0;
   }
 
   private List<PartitionId> partitions() {
@@ -198,13 +216,18 @@ public final class BucketChecks {
   }
 
   /** Says which part is missing; null if none is. */
-  private @Nullable String lookForParts(Manifest of) {
+  private @Nullable String lookForParts(Manifest of, Map<String, Long> bytes) {
     List<String> missing =
         context
             .folder()
             .missing(
-                ObjectNames.group(raftGroup), Maps.toMap(partNames(of), any -> 0L), () -> true);
-    String what = missing.isEmpty() ? null : context.folder().url(missing.get(0)) + " is missing";
+                ObjectNames.group(raftGroup),
+                Maps.toMap(partNames(of), name -> requireNonNull(bytes.get(name))),
+                () -> true);
+    String what =
+        missing.isEmpty()
+            ? null
+            : context.folder().url(missing.get(0)) + " is missing, or has a wrong size";
     partLost(of, what);
     return what;
   }
@@ -236,27 +259,31 @@ public final class BucketChecks {
   }
 
   /**
-   * Looks for all segments in one listing. Reads the one that was lost last, which may be there but
-   * damaged.
+   * Looks for all segments, in one listing of each cycle that has any. Reads those that were lost
+   * last, which may be there but damaged.
    */
   public void lookForAll() {
+    long beganNanos = context.time().nanos();
     ToLongFunction<Lost> hash = one -> GroupCollector.hash(one.name(raftGroup)) + one.bytes();
     LongStream.Builder hashes = LongStream.builder();
-    eachSegment(one -> hashes.add(hash.applyAsLong(one)));
+    Set<Cycle> cycles = new LinkedHashSet<>();
+    eachSegment(
+        one -> {
+          hashes.add(hash.applyAsLong(one));
+          cycles.add(one.segment().getCycle());
+        });
     long[] wanted = hashes.build().sorted().toArray();
     BitSet unseen = new BitSet();
     unseen.set(0, wanted.length);
-    context
-        .folder()
-        .list(
-            ObjectNames.group(raftGroup),
-            one -> {
-              int at = Arrays.binarySearch(wanted, GroupCollector.hash(one.name()) + one.bytes());
-              if (at >= 0) {
-                unseen.clear(at);
-              }
-              return !unseen.isEmpty();
-            });
+    Predicate<Bucket.Listed> see =
+        one -> {
+          int at = Arrays.binarySearch(wanted, GroupCollector.hash(one.name()) + one.bytes());
+          if (at >= 0) {
+            unseen.clear(at);
+          }
+          return !unseen.isEmpty();
+        };
+    cycles.forEach(cycle -> context.folder().list(ObjectNames.cycle(raftGroup, cycle), see));
     String loss = log.image().backup().getLoss();
     if (!unseen.isEmpty() || !loss.isEmpty()) {
       eachSegment(
@@ -269,14 +296,17 @@ public final class BucketChecks {
             }
           });
     }
-    allSeenUntilNanos = context.time().nanos() + ALL_SEEN_MAX.toNanos();
+    long now = context.time().nanos();
+    allSeenUntilNanos =
+        now + Math.max(ALL_SEEN_MAX.toNanos(), ALL_SEEN_DURATIONS_MAX * (now - beganNanos));
+    lookWanted = false;
   }
 
   /** Settles a doubt, or reads an object back. Returns whether there may be more to do. */
   public boolean step() {
     try {
       int doubts = lost.doubts.get();
-      if (doubts > 0) {
+      if (doubts > 0 || lookWanted) {
         segmentsDoubted.set(true);
         lookForAll();
         lost.doubts.addAndGet(-doubts);
@@ -313,7 +343,7 @@ public final class BucketChecks {
   private void addReads() {
     long now = slot();
     long first = Longs.constrainToRange(nextSlot, now - SLOTS, now);
-    long count = Math.min(now - first, SLOTS / 10);
+    long count = Math.min(now - first, slotsATurn);
     if (count > 0) {
       Predicate<String> due = name -> Math.floorMod(name.hashCode() - first, SLOTS) < count;
       Manifest of = manifest;
@@ -326,6 +356,7 @@ public final class BucketChecks {
               reads.add(() -> readBack(one));
             }
           });
+      slotsATurn = Longs.constrainToRange(count * NAMES_MAX / (reads.size() + 1), 1, SLOTS / 10);
     }
     nextSlot = first + count;
   }
@@ -339,7 +370,7 @@ public final class BucketChecks {
 
   /** Adds what is lost to the result of a step. */
   void report(GroupSaved.Builder saved) {
-    Set<Integer> damaged = new TreeSet<>();
+    Set<Integer> damaged = new TreeSet<>(isAllSeen() ? Set.of() : unseenTopicIds);
     if (lost.isDoubted()) {
       partitions().forEach(id -> damaged.add(id.topicId()));
     }

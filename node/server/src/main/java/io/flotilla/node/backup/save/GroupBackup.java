@@ -1,5 +1,8 @@
 package io.flotilla.node.backup.save;
 
+import static java.util.Objects.requireNonNull;
+
+import com.google.common.collect.Streams;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
@@ -23,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -53,6 +57,9 @@ public final class GroupBackup {
 
   /** For each partition, the offset below which all events were uploaded or counted as missed. */
   private final Map<PartitionId, Long> accounted = new HashMap<>();
+
+  /** The partitions whose compaction pauses, so that a new run can begin. */
+  private final Set<PartitionId> held = new HashSet<>();
 
   /** They outlast a cycle, which may have only one round. */
   private final Map<PartitionId, Long> publishedEnds = new ConcurrentHashMap<>();
@@ -165,6 +172,7 @@ public final class GroupBackup {
     Set<PartitionId> present = Set.copyOf(ids);
     partitions.keySet().retainAll(present);
     accounted.keySet().retainAll(present);
+    held.retainAll(present);
     publishedEnds.keySet().retainAll(present);
     for (PartitionId id : ids) {
       PartitionBackup one =
@@ -198,8 +206,8 @@ public final class GroupBackup {
               .forEach(PartitionBackup::noteGroups);
           upload(all, writer, paused(all, step), inTime);
           Manifest manifest = writer.finish();
-          all.forEach(one -> accounted.merge(one.id, one.listedEnd(), Math::max));
-          checks.finished(manifest, step);
+          saved.setMissedEvents(saved.getMissedEvents() + countMissedDuringUploads(all));
+          checks.finished(manifest, writer.partBytes(), step);
           RaftGroupInfo group = image.group(raftGroup);
           saved
               .getGroupBuilder()
@@ -264,6 +272,15 @@ public final class GroupBackup {
     return missed;
   }
 
+  private long countMissedDuringUploads(List<PartitionBackup> all) {
+    long missed = 0;
+    for (PartitionBackup one : all) {
+      missed += one.trimmedFrom(requireNonNull(accounted.get(one.id)));
+      accounted.merge(one.id, one.listedEnd(), Math::max);
+    }
+    return missed;
+  }
+
   /** Quiet partitions go first, and may send a little even if busy groups have used the time up. */
   private void upload(
       List<PartitionBackup> all,
@@ -279,7 +296,8 @@ public final class GroupBackup {
       boolean requests = one.needsSegments() && one.lacksSegments();
       allowance -= one.waitingBytes() + (requests ? requestCost : 0);
       if (!one.needsSegments()) {
-        one.addToManifest(allowance >= 0 || one.waitingBytes() == 0 || inTime.getAsBoolean());
+        one.addToManifest(
+            allowance >= 0 || one.waitingBytes() == 0 || inTime.getAsBoolean(), inTime);
       } else if (due.add(one) && requests && allowance >= 0) {
         one.addSegment(segments);
       }
@@ -289,7 +307,7 @@ public final class GroupBackup {
     if (writer.finished().getParts() == 0 && !due.stream().allMatch(one -> one.covers(newest))) {
       throw stillUploading(); // The next point would have less than the last one.
     }
-    due.forEach(one -> one.addToManifest(!one.lacksSegments()));
+    due.forEach(one -> one.addToManifest(!one.lacksSegments(), inTime));
   }
 
   /** The partitions take turns, also from round to round. */
@@ -335,6 +353,7 @@ public final class GroupBackup {
     ManifestWriter writer = manifests;
     manifests = commands.isEmpty() ? writer : null;
     List<AppendOutcome> outcomes = log.commit(commands);
+    Streams.forEachPair(commands.stream(), outcomes.stream(), this::holdUntilBegun);
     for (int i = 0; i < outcomes.size(); i++) {
       ErrorReason error = outcomes.get(i).getError();
       if (error != ErrorReason.ERROR_REASON_UNSPECIFIED) {
@@ -349,6 +368,17 @@ public final class GroupBackup {
       }
     }
     manifests = writer;
+  }
+
+  /** A run begins only between two passes of compaction, which otherwise follow without a pause. */
+  private void holdUntilBegun(PartitionCommand command, AppendOutcome outcome) {
+    PartitionId id = PartitionId.of(command.getPartitionId());
+    if (outcome.getError() == ErrorReason.ERROR_REASON_OFFSET_NOT_AVAILABLE) {
+      held.add(id);
+      log.holdCompaction(id, true);
+    } else if (held.remove(id)) {
+      log.holdCompaction(id, false);
+    }
   }
 
   private GroupSaved report(Consumer<GroupSaved.Builder> step) {

@@ -51,6 +51,9 @@ public final class LostSegments {
   /** How often the bucket was doubted since all segments were last looked for. */
   final AtomicInteger doubts = new AtomicInteger();
 
+  /** Whether segments were added since the rewrites last looked. */
+  final AtomicBoolean grown = new AtomicBoolean();
+
   // What was found since the last report. It may be replaced already.
   final AtomicReference<@Nullable Lost> newSegment = new AtomicReference<>();
   final AtomicReference<String> newManifest = new AtomicReference<>("");
@@ -62,6 +65,7 @@ public final class LostSegments {
       overflowed = true;
     } else if (byRandom.putIfAbsent(segment.getRandom(), one) == null) {
       newSegment.set(one);
+      grown.set(true);
       doubt();
     }
   }

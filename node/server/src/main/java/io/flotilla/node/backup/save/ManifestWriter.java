@@ -8,7 +8,9 @@ import io.flotilla.proto.state.v1.Manifest;
 import io.flotilla.proto.state.v1.ManifestEntry;
 import io.flotilla.proto.state.v1.ManifestPart;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -22,15 +24,19 @@ final class ManifestWriter {
 
   private static final int ABANDONED_MAX = 100;
 
+  /** A cycle's first manifest lists all segments. It may take this share of the cycle's parts. */
+  private static final int FIRST_MANIFEST_SHARE = 10;
+
   private final SaveContext context;
   private final long raftGroup;
 
-  private final int partsMax;
+  private final Map<String, Long> objectBytes = new HashMap<>();
   private final List<Future<Void>> uploads = new ArrayList<>();
   private final List<Runnable> whenFinished = new ArrayList<>();
   private final ManifestPart.Builder part = ManifestPart.newBuilder();
   private Manifest finished;
   private long beganNanos;
+  private int partsMax;
   private int nextPart;
   private int partBytes;
   private int partBytesMax;
@@ -53,6 +59,11 @@ final class ManifestWriter {
   /** The last manifest that was finished. */
   Manifest finished() {
     return finished;
+  }
+
+  /** The sizes of the parts' objects, by name. */
+  Map<String, Long> partBytes() {
+    return objectBytes;
   }
 
   /** Whether a new cycle should begin, so that restores stay short and old objects can go. */
@@ -93,6 +104,7 @@ final class ManifestWriter {
       partBytes = 0;
       partBytesMax = Math.max(partBytesMax, content.size());
       String name = ObjectNames.part(raftGroup, cycle(), nextPart++);
+      objectBytes.put(name, (long) content.size() + Integer.BYTES);
       uploads.add(context.uploads().start(context.folder(), name, content));
     }
   }
@@ -118,7 +130,10 @@ final class ManifestWriter {
     uploadAbove(0);
     uploads.forEach(upload -> context.uploads().await(upload, context.folder()));
     if (!uploads.isEmpty()) {
-      beganNanos = finished.getParts() == 0 ? context.time().nanos() : beganNanos;
+      if (finished.getParts() == 0) {
+        beganNanos = context.time().nanos();
+        partsMax = Math.max(partsMax, FIRST_MANIFEST_SHARE * (nextPart - abandonedBelow));
+      }
       Manifest.Builder next = finished.toBuilder();
       IntStream.range(finished.getParts(), abandonedBelow).forEach(next::addAbandonedParts);
       finished = next.setParts(nextPart).setPartBytesMax(partBytesMax).build();

@@ -30,6 +30,7 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -229,11 +230,12 @@ final class PartitionBackup {
   /** Whether segments have the batches that were in the newest point's manifest. */
   boolean covers(PointGroup published) {
     return savedBytes >= 0
-        || addedBytes >= limits.dueBytes()
         || published.getManifest().getParts() == 0
         || published.getLaggingList().stream()
-            .anyMatch(
-                one -> one.getPartitionId() == id.toLong() && one.getEndOffset() <= segmentsEnd);
+            .filter(one -> one.getPartitionId() == id.toLong())
+            .findAny()
+            .map(one -> one.getEndOffset() <= segmentsEnd)
+            .orElse(addedBytes >= limits.dueBytes());
   }
 
   /** What the last finished manifest lacks; null if it has all up to its cut. */
@@ -287,14 +289,16 @@ final class PartitionBackup {
    * segments, and the log's bounds. The scheduled events are those of the log's end, so that none
    * is both published and waiting, or neither.
    *
-   * @param whole false if there is no time for batches. The log then ends with those that the
+   * @param withBatches false if there is no time for batches. The log then ends with those that the
    *     bucket has, which may be before committed offsets and published scheduled events
+   * @param inTime limits the batches beyond the cut. On a slow line they may never end
    */
-  void addToManifest(boolean whole) {
+  void addToManifest(boolean withBatches, BooleanSupplier inTime) {
     listSegments(0, Math.min(replacedBelow, addedFrom));
     listSegments(addedFrom, Long.MAX_VALUE);
     long next = listed == null ? 0 : listed.getEndOffset();
     ScheduleListing schedule = listedSchedule.at(cut);
+    long bytesBeyondCut = 0;
     while (true) {
       ScheduleListing sofar = schedule;
       PartitionState least = sofar.log();
@@ -308,6 +312,8 @@ final class PartitionBackup {
         continue;
       }
       long from = next;
+      boolean whole =
+          withBatches && (bytesBeyondCut < uploads.segmentBytes() || inTime.getAsBoolean());
       ManifestEntry.Builder entry =
           read(
               (reader, state) ->
@@ -316,6 +322,7 @@ final class PartitionBackup {
                       : savedBounds(reader, state, from, least));
       if (entry.hasTail()) {
         next = entry.getTail().getEndOffset();
+        bytesBeyondCut += next > cut.getNextOffset() ? entry.getTail().getSerializedSize() : 0;
         manifests.add(id, entry);
       } else if (entry.hasLog()) {
         addBounds(entry.getLog());
@@ -370,16 +377,22 @@ final class PartitionBackup {
                       batches.isEmpty() ? end : BatchOffsets.next(batches.get(batches.size() - 1)))
                   .addAllBatches(batches));
     }
-    ScheduleMark mark = least.getSchedule().getMark();
-    if (end > least.getNextOffset() && !mark.equals(state.getSchedule().getMark())) {
-      return ManifestEntry.newBuilder();
-    }
-    return bounds(reader, state, start, end, mark);
+    return isScheduleListed(end, state, least)
+        ? bounds(reader, state, start, end, least.getSchedule().getMark())
+        : ManifestEntry.newBuilder();
+  }
+
+  private static boolean isScheduleListed(long end, PartitionState state, PartitionState least) {
+    return end <= least.getNextOffset()
+        || least.getSchedule().getMark().equals(state.getSchedule().getMark());
   }
 
   /** The bounds of what the bucket has. If retention has overtaken that, the log is empty. */
   private ManifestEntry.Builder savedBounds(
       LogReader reader, PartitionState state, long next, PartitionState least) {
+    if (!isScheduleListed(next, state, least)) {
+      return ManifestEntry.newBuilder();
+    }
     long end = Math.max(Math.max(next, state.getBackup().getSavedOffset()), reader.firstKept());
     long start = Math.min(state.getLogStartOffset(), end);
     ManifestEntry.Builder entry = bounds(reader, state, start, end, least.getSchedule().getMark());
@@ -433,5 +446,11 @@ final class PartitionBackup {
   /** The log's end in the last finished manifest. */
   long listedEnd() {
     return listed == null ? 0 : listed.getEndOffset();
+  }
+
+  /** The offsets from this one on that were trimmed before the last manifest was finished. */
+  long trimmedFrom(long offset) {
+    long count = listed == null ? 0 : listed.getLogStartOffset() - offset;
+    return count <= 0 || read((reader, state) -> state.getImporting()) ? 0 : count;
   }
 }

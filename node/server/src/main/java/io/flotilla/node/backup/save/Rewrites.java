@@ -50,6 +50,8 @@ final class Rewrites {
 
   private long checkedNanos;
   private long retryNanos;
+  private long sortedNanos;
+  private boolean failing;
 
   Rewrites(SaveContext context, long raftGroup, LeaderLog log, LostSegments lost) {
     this.raftGroup = raftGroup;
@@ -58,6 +60,7 @@ final class Rewrites {
     this.lost = lost;
     this.checkedNanos = context.time().nanos();
     this.retryNanos = checkedNanos;
+    this.sortedNanos = checkedNanos;
   }
 
   /** Any thread may call it. */
@@ -71,6 +74,14 @@ final class Rewrites {
       unwanted.addAll(lost.all());
       check(partitions);
     }
+    // Repairs go first, also those that had to wait.
+    if (lost.grown.getAndSet(false) || elapsedMs(sortedNanos) >= CHECK_MS_MAX) {
+      sortedNanos = context.time().nanos();
+      List<LostSegments.Lost> routine = List.copyOf(unwanted);
+      unwanted.clear();
+      unwanted.addAll(lost.all());
+      unwanted.addAll(routine);
+    }
     long beganNanos = context.time().nanos();
     if (unwanted.isEmpty() || beganNanos - retryNanos < 0) {
       return false;
@@ -79,7 +90,8 @@ final class Rewrites {
     try {
       return replace(next, partitions.get(next.partition()), segments);
     } catch (FlotillaException why) { // It goes last, so that it holds up no other.
-      unwanted.addAll(lost.all());
+      failing = true;
+      lost.moveLast(next.segment());
       unwanted.remove(next);
       unwanted.add(next);
       // Uploads that time out must leave most of the line to the rounds.
@@ -230,10 +242,13 @@ final class Rewrites {
     if (end <= read.file().describe().getFirstOffset()) {
       return false;
     }
-    log.holdCompaction(partition.id, end < target.getEndOffset());
+    if (!failing) { // Otherwise an outage of the bucket would stop compaction, and fill the disks.
+      log.holdCompaction(partition.id, end < target.getEndOffset());
+    }
     partition.replacing(end);
     segments.add(partition.id, read.file(), read.state());
     segments.finish();
+    failing = false;
     return true;
   }
 

@@ -1,5 +1,6 @@
 package io.flotilla.node.backup.save;
 
+import com.google.common.base.Splitter;
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.backup.format.PointList;
@@ -11,6 +12,7 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.GroupSaved;
 import io.flotilla.proto.internal.v1.RoundStep;
 import io.flotilla.proto.state.v1.AlterBackup;
+import io.flotilla.proto.state.v1.BackupState;
 import io.flotilla.proto.state.v1.Catalog;
 import io.flotilla.proto.state.v1.CatalogId;
 import io.flotilla.proto.state.v1.Cycle;
@@ -29,6 +31,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,6 +73,9 @@ public final class Rounds {
   private static final int CHECK_INTERVALS = 18;
 
   private static final long CHECK_MS_MAX = 180_000;
+
+  /** The metadata names this many lost objects. */
+  private static final int LOSSES_MAX = 10;
 
   /** A new leader looks so far back for a whole point: a day at the default interval. */
   private static final int EARLIER_POINTS_MAX = 8_640;
@@ -258,7 +265,23 @@ public final class Rounds {
     }
     openLoss = open;
     if (!newLoss.isEmpty()) {
-      leader.commit(change().setLoss(newLoss).build());
+      // The next leader reads these back. A listing does not show damage that keeps the size.
+      Stream<String> evicted =
+          results.stream()
+              .filter(one -> one.getUnrepairableTopicIdsCount() > 0)
+              .flatMap(one -> one.getLostSegmentsList().stream());
+      BackupState backup = leader.image().backup();
+      List<String> earlier = Splitter.on("; ").splitToList(backup.getLoss());
+      if (earlier.size() > 1
+          && context.time().unixMs() - backup.getLossUnixMs() < backup.getKeepMs()) {
+        evicted = Stream.concat(evicted, earlier.stream());
+      }
+      String loss =
+          Stream.concat(Stream.of(newLoss), evicted)
+              .distinct()
+              .limit(LOSSES_MAX)
+              .collect(Collectors.joining("; "));
+      leader.commit(change().setLoss(loss).build());
       newLoss = "";
     }
   }

@@ -40,14 +40,20 @@ final class Source {
   private @Nullable Director director;
 
   Source(World world, SimCluster cluster) {
-    this.world = world;
-    this.cluster = cluster;
-    this.limits =
+    this(
+        world,
+        cluster,
         new SaveLimits(
             128 << world.random.nextInt(5),
             4 + world.random.nextInt(30),
             Duration.ofHours(1),
-            Duration.ofMinutes(1));
+            Duration.ofMinutes(1)));
+  }
+
+  Source(World world, SimCluster cluster, SaveLimits limits) {
+    this.world = world;
+    this.cluster = cluster;
+    this.limits = limits;
   }
 
   SaveContext context(long run, SimBucket bucket) {

@@ -12,6 +12,7 @@ import io.flotilla.node.backup.restore.Restorer;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.internal.v1.DamagedObject;
 import io.flotilla.proto.state.v1.AlterRestore;
 import io.flotilla.proto.state.v1.AlterTopic;
 import io.flotilla.proto.state.v1.AppendOutcome;
@@ -262,4 +263,7 @@ final class Target implements RestoreTarget {
   public long spareBytes() {
     return Long.MAX_VALUE;
   }
+
+  @Override
+  public void damaged(BackupFolder in, DamagedObject object) {}
 }

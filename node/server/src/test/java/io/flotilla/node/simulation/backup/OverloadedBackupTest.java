@@ -1,0 +1,205 @@
+package io.flotilla.node.simulation.backup;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.batch.BatchCodec;
+import io.flotilla.node.backup.save.GroupBackup;
+import io.flotilla.node.backup.save.SaveLimits;
+import io.flotilla.node.core.log.Machine;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.internal.v1.GroupSaved;
+import io.flotilla.proto.internal.v1.RoundStep;
+import io.flotilla.proto.state.v1.Cleanup;
+import io.flotilla.proto.state.v1.Compact;
+import io.flotilla.proto.state.v1.CreateTopic;
+import io.flotilla.proto.state.v1.Manifest;
+import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.PointGroup;
+import io.flotilla.proto.state.v1.Segment;
+import io.flotilla.proto.types.v1.Compression;
+import io.flotilla.proto.types.v1.Event;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** One Raft group's backup, when the bucket is slow or down, and when there is much to do. */
+class OverloadedBackupTest {
+  private static final int SEGMENT_BYTES = 4_096;
+
+  private final World world = new World(0, null);
+  private final SimCluster cluster = new SimCluster(world);
+  private final Source source =
+      new Source(
+          world, cluster, new SaveLimits(SEGMENT_BYTES, 8, Duration.ofHours(1), Duration.ZERO));
+  private final PartitionId id;
+  private final GroupBackup backup;
+  private PointGroup newest = PointGroup.getDefaultInstance();
+
+  OverloadedBackupTest() {
+    world.faults.clear();
+    world.folder().create();
+    source.start(Duration.ofDays(7).toMillis());
+    CreateTopic.Builder topic = CreateTopic.newBuilder().setName("state").setPartitions(1);
+    topic.getSettingsBuilder().setCleanup(Cleanup.CLEANUP_BOTH);
+    cluster.create(topic);
+    id = cluster.partitions().get(0);
+    backup = source.leader(cluster.groupOf(id), source.backup().getRun()).backup;
+  }
+
+  @Test
+  void aRoundEndsAlthoughCompactionStaysAheadOfItsUploads() {
+    append(0, 10);
+    round();
+    long deadlineMs = world.nowMs + 30_000;
+    world.meanwhile =
+        () -> {
+          assertThat(world.nowMs += 200).as("the round goes on").isLessThan(deadlineMs);
+          append(end(), end() + 2);
+          cluster.compact(id, end());
+        };
+
+    PointGroup saved = round().getGroup();
+
+    assertThat(saved.getLagging(0).getEndOffset()).isGreaterThan(10);
+    world.meanwhile = () -> {};
+    assertThat(round().getMessage()).isEmpty();
+  }
+
+  @Test
+  void eventsThatRetentionDeletesDuringARoundCountAsMissed() {
+    round();
+    append(0, 100);
+    world.meanwhile =
+        () -> {
+          if (!segmentNames().isEmpty()) {
+            cluster.apply(id, Machine.trimOf(id, 80).toBuilder());
+          }
+        };
+
+    assertThat(round().getMissedEvents()).isEqualTo(80);
+    assertThat(round().getMissedEvents()).isZero();
+  }
+
+  @Test
+  void aLongListOfSegmentsDoesNotEndEachCycleAtOnce() {
+    append(0, 2_000);
+    Manifest first = round().getGroup().getManifest();
+
+    assertThat(first.getParts()).isGreaterThan(8);
+    assertThat(round().getGroup().getManifest()).isEqualTo(first);
+  }
+
+  @Test
+  void aSlowSearchForSegmentsDelaysOnlyWhoWaitsForItAndCountsForLong() {
+    append(0, 20);
+    round();
+    world.meanwhile = () -> world.nowMs += 30_000;
+
+    assertThat(round(id.topicId()).getDamagedTopicIdsList()).containsExactly(id.topicId());
+    assertThat(round().getDamagedTopicIdsList()).isEmpty();
+
+    backup.checks().step();
+    world.nowMs += Duration.ofMinutes(20).toMillis(); // The other Raft groups have their turns.
+    assertThat(round(id.topicId()).getDamagedTopicIdsList()).isEmpty();
+  }
+
+  @Test
+  void aNewRunPausesCompactionUntilItHasBegun() {
+    append(0, 1);
+    append(0, 5);
+    Compact.Builder step =
+        Compact.newBuilder().setUpToOffset(end()).setSmall(true).setBytesMax(1_500);
+    cluster.apply(id, PartitionCommand.newBuilder().setCompact(step));
+
+    assertThat(round().getMessage()).contains("waits for the compaction");
+    assertThat(source.held).containsExactly(id);
+
+    cluster.compact(id, 2);
+    assertThat(round().getMessage()).isEmpty();
+    assertThat(source.held).isEmpty();
+  }
+
+  @Test
+  void anOutageDuringARewriteDoesNotHoldCompactionForEver() {
+    beginARewrite();
+    world.outageUntilMs = Long.MAX_VALUE;
+    assertThatThrownBy(backup::maintain).hasMessageContaining("does not answer");
+    source.held.clear(); // The hold expires.
+
+    assertThatThrownBy(backup::maintain).hasMessageContaining("does not answer");
+
+    assertThat(source.held).isEmpty();
+  }
+
+  @Test
+  void aLostSegmentIsReplacedBeforeStaleOnes() {
+    beginARewrite();
+    append(100, 104);
+    round();
+    Segment lost = requireNonNull(cluster.reader(id).segments().at(end() - 1));
+    backup.lost().add(id, lost);
+
+    backup.maintain();
+
+    assertThat(cluster.reader(id).segments().at(end() - 1)).isNotEqualTo(lost);
+  }
+
+  private void beginARewrite() {
+    for (int i = 0; i < 3; i++) {
+      append(0, 40);
+      round();
+    }
+    round();
+    while (cluster.reader(id).state().getCompaction().getRemovedEvents() < 80) {
+      cluster.compact(id, end());
+    }
+    world.nowMs += 60_000;
+    backup.maintain();
+    assertThat(source.held).containsExactly(id);
+  }
+
+  /** A round that has ten seconds for its uploads. */
+  private GroupSaved round(Integer... awaitedTopicIds) {
+    RoundStep step =
+        RoundStep.newBuilder()
+            .setRound(1)
+            .setPointNumber(world.unique())
+            .setCheck(true)
+            .addAllCheckedTopicIds(List.of(awaitedTopicIds))
+            .build();
+    long endMs = world.nowMs + 10_000;
+    backup.noteOffsets(step, newest);
+    GroupSaved saved = backup.saveEvents(step, () -> world.nowMs < endMs);
+    newest = saved.getGroup();
+    return saved;
+  }
+
+  /** Appends an event of 1 KB for each key. */
+  private void append(long firstKey, long endKey) {
+    for (long key = firstKey; key < endKey; key++) {
+      Event event =
+          Event.newBuilder()
+              .setTimestampUnixMs(1)
+              .setKey(ByteString.copyFromUtf8("k" + key))
+              .setValue(ByteString.copyFrom(new byte[1_000]))
+              .build();
+      cluster.apply(
+          id,
+          PartitionCommand.newBuilder()
+              .setAppend(
+                  Machine.anonymous(
+                      BatchCodec.encode(List.of(event), Compression.COMPRESSION_NONE))));
+    }
+  }
+
+  private long end() {
+    return cluster.reader(id).state().getNextOffset();
+  }
+
+  private List<String> segmentNames() {
+    return world.objects.names().stream().filter(name -> name.contains("/s-")).toList();
+  }
+}

@@ -48,13 +48,23 @@ public final class PeerReports {
         .build();
   }
 
-  /** Records a report made at that time, unless a newer one is known. */
-  synchronized boolean add(HelloRequest hello, long nanos) {
+  /**
+   * Records a report, unless a newer one is known. A slow call leaves open when it was made. It
+   * expires as if that was early. Its clock counts as read late, so that it never seems to be
+   * ahead.
+   *
+   * @param nanos the earliest time at which it was made
+   * @param callNanos how much later that may have been
+   */
+  synchronized boolean add(HelloRequest hello, long nanos, long callNanos) {
     Report known = last.get(hello.getNodeId());
     if (known != null && nanos - known.nanos < 0) {
       return false;
     }
-    last.put(hello.getNodeId(), new Report(hello.toBuilder().clearLeaders().build(), nanos));
+    long thenMs = hello.getTimeUnixMs() - TimeUnit.NANOSECONDS.toMillis(callNanos);
+    last.put(
+        hello.getNodeId(),
+        new Report(hello.toBuilder().clearLeaders().setTimeUnixMs(thenMs).build(), nanos));
     NodeDisk disk = hello.getDisk();
     disks.update(
         hello.getNodeId(),

@@ -174,7 +174,7 @@ public final class ReportExchange implements AutoCloseable {
       String taken = identity.idTakenAt(caller);
       response.setIdTakenAt(Objects.requireNonNullElse(taken, ""));
       if (member && (taken == null || !hello.getStarting())) {
-        onReport(hello, Time.SYSTEM.nanos());
+        onReport(hello, Time.SYSTEM.nanos(), 0);
       }
     }
     boolean current = identity.hasId(caller) && identity.compareRecovery(caller) == 0;
@@ -215,7 +215,7 @@ public final class ReportExchange implements AutoCloseable {
   }
 
   /** A node that is starting reports only its address, and does not take its id yet. */
-  private void onReport(HelloRequest report, long nanos) {
+  private void onReport(HelloRequest report, long nanos, long callNanos) {
     int node = report.getNodeId();
     if (node == router.nodeId()) {
       return;
@@ -223,7 +223,7 @@ public final class ReportExchange implements AutoCloseable {
     boolean admitted =
         !report.getStarting()
             && identity.admit(Hellos.sender(report), nanos)
-            && reports.add(report, nanos);
+            && reports.add(report, nanos, callNanos);
     if (admitted || report.getStarting()) {
       addresses.put(node + "." + report.getIncarnation(), address(node, report.getAddress()));
     }
@@ -377,7 +377,10 @@ public final class ReportExchange implements AutoCloseable {
 
   /** Ages count from the request, so that a delayed response makes no report appear newer. */
   private void onResponse(HelloResponse response, long sentNanos) {
-    response.getReportsList().forEach(r -> onReport(r.getHello(), sentNanos - r.getAgeNanos()));
+    long callNanos = Time.SYSTEM.nanos() - sentNanos;
+    response
+        .getReportsList()
+        .forEach(r -> onReport(r.getHello(), sentNanos - r.getAgeNanos(), callNanos));
     reports.responded(response.getNodeId());
     router.conditions().learnLeaders(response.getLeadersList());
     leaderResponded.compareAndSet(false, response.getMetadataLeader());

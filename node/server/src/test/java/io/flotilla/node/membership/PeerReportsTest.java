@@ -31,7 +31,7 @@ class PeerReportsTest {
   }
 
   private void onReport(int node, boolean full) {
-    reports.add(report(node, full), time.nanos());
+    reports.add(report(node, full), time.nanos(), 0);
     reports.responded(node);
   }
 
@@ -70,8 +70,8 @@ class PeerReportsTest {
     time.pass(Duration.ofSeconds(2));
     onReport(3, false);
 
-    reports.add(report(2, true), made);
-    reports.add(report(3, true), made);
+    reports.add(report(2, true), made, 0);
+    reports.add(report(3, true), made, 0);
 
     assertThat(reports.clocks()).containsOnly(entry(2, NOW + 2_000), entry(3, NOW));
     assertThat(disks.isFull(2)).isTrue();
@@ -80,16 +80,27 @@ class PeerReportsTest {
 
   @Test
   void aNodeThatReportsIsSilentWhileItCannotBeReached() {
-    reports.add(report(2, false), time.nanos());
+    reports.add(report(2, false), time.nanos(), 0);
     reports.connected(2);
     assertThat(reports.silence(2)).as("its address may lead to another process").isNull();
 
     reports.responded(2);
     time.pass(Duration.ofSeconds(9));
-    reports.add(report(2, false), time.nanos());
+    reports.add(report(2, false), time.nanos(), 0);
     assertThat(reports.silence(2)).isEqualTo(Duration.ofSeconds(9));
 
     reports.connected(2);
     assertThat(reports.silence(2)).isZero();
+  }
+
+  /** Otherwise scheduled events would be published early. */
+  @Test
+  void aClockThatWasReadAtTheEndOfASlowCallIsNotAhead() {
+    long sentNanos = time.nanos();
+    time.pass(Duration.ofMillis(800));
+
+    reports.add(report(2, false), sentNanos, time.nanos() - sentNanos);
+
+    assertThat(reports.clocks()).containsOnly(entry(2, NOW));
   }
 }

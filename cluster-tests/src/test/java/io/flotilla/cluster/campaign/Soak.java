@@ -3,6 +3,7 @@ package io.flotilla.cluster.campaign;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.cluster.check.Violation.Invariant;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.BucketAgent;
 import io.flotilla.cluster.harness.ReadyPage;
@@ -13,6 +14,7 @@ import io.flotilla.cluster.workload.BulkLoad;
 import io.flotilla.cluster.workload.Seeds;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.Random;
@@ -42,6 +44,7 @@ final class Soak {
   private final Sampler sampler;
   private final Duration length;
   private final Random random = new Random(Seeds.next("SoakTest"));
+  private final List<Campaign.Outcome> broken = new ArrayList<>();
   private final Queue<Fault> faults = new ArrayDeque<>();
 
   Soak(TestCluster cluster, Campaign campaign, BulkLoad load, Sampler sampler, Duration length) {
@@ -59,7 +62,8 @@ final class Soak {
             new Fault("burst", this::burst)));
   }
 
-  void run(TestBucket bucket) {
+  /** Returns the runs that have violated an invariant. Only a standstill ends the test early. */
+  List<Campaign.Outcome> run(TestBucket bucket) {
     load.awaitFilled();
     awaitBackup();
     bucket.set(BucketAgent.Fault.THIN_LINE);
@@ -67,6 +71,7 @@ final class Soak {
     half("FAULTS");
     sampler.beginQuietPhase();
     half("QUIET");
+    return broken;
   }
 
   private void half(String name) {
@@ -90,7 +95,12 @@ final class Soak {
                   playDue(stage, lastFault, gap);
                 } while (System.nanoTime() < end);
               });
-      assertThat(outcome.violations()).as("%s", outcome.report()).isEmpty();
+      if (!outcome.violations().isEmpty()) {
+        broken.add(outcome);
+      }
+      assertThat(outcome.violations())
+          .as("%s", outcome.report())
+          .noneMatch(one -> one.invariant() == Invariant.GOES_ON);
     }
   }
 

@@ -86,8 +86,9 @@ class SoakTest {
     var unused = backup.begin();
     try (BulkLoad load = new BulkLoad(cluster, topics())) {
       Sampler sampler = new Sampler(cluster, backup.bucket(), load, length, reports);
+      List<Campaign.Outcome> broken;
       try (sampler) {
-        new Soak(cluster, campaign, load, sampler, length).run(backup.bucket());
+        broken = new Soak(cluster, campaign, load, sampler, length).run(backup.bucket());
       } catch (AssertionError | RuntimeException e) {
         cluster.report("the soak test");
         throw e;
@@ -95,6 +96,7 @@ class SoakTest {
       load.stop();
       load.check(cluster);
       assertThat(campaign.loseAllAndRestore(3, load::check)).isEmpty();
+      assertThat(broken).isEmpty();
       assertThat(sampler.failures()).as("%s", reports.resolve("soak.svg")).isEmpty();
     }
   }

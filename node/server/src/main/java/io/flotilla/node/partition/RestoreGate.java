@@ -17,6 +17,9 @@ public record RestoreGate(int topicId, Supplier<MetadataImage> image) {
   public @Nullable FlotillaException ofWrite() {
     MetadataImage now = image.get();
     TopicInfo topic = now.topic(topicId);
+    if (topic == null && now.isGone(topicId)) { // Its partitions close a moment later.
+      return FlotillaException.notLeader("the topic was deleted", null);
+    }
     if (topic != null && now.isClosed(topicId)) { // The caller retries, since that may fail.
       return FlotillaException.notLeader("topic \"" + topic.name() + "\" is being deleted", null);
     }

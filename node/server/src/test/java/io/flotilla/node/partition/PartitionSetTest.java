@@ -119,6 +119,18 @@ class PartitionSetTest extends PartitionSetFixture {
     assertThat(orders.status().appliedIndex() - before).isLessThan(500);
   }
 
+  /** The backup would lack that event. */
+  @Test
+  void aDeletedTopicTakesNoEventEvenBeforeItsPartitionsAreClosed() {
+    publishMetadata(topic(true));
+    Partition orders = led();
+
+    image = topic(false);
+
+    assertThat(orders.append(batch("late"), "")).failsWithin(SOON);
+    assertThat(orders.highWatermark()).isZero();
+  }
+
   @Test
   void aDeletedTopicLeavesNothingBehind() throws Exception {
     publishMetadata(topic(true));

@@ -148,7 +148,9 @@ final class RecoverCommand extends ClusterAction<RecoverCommand.Output> {
               + (whole == null ? "." : ": it has all up to " + Json.time(whole) + ".");
     }
     String at = Json.time(now);
-    List<String> lines = new ArrayList<>(List.of(intro + " Restore them after the recovery:"));
+    List<String> lines =
+        new ArrayList<>(
+            List.of(intro + " Unless a topic has backup=false, restore it after the recovery:"));
     plan.partitions().stream()
         .map(ClusterRecovery.Copy::topic)
         .distinct()
@@ -159,7 +161,7 @@ final class RecoverCommand extends ClusterAction<RecoverCommand.Output> {
                         .formatted(topic, at)));
     if (plan.metadataNode() != null) {
       lines.add("It may also have topics that the kept metadata does not know. Restore them with");
-      lines.add("--at " + at + "; flotilla backup accept --dry-run names them.");
+      lines.add("--at " + at + " --partial; flotilla backup accept --dry-run names them.");
     }
     return lines.size() == 1 ? List.of() : lines;
   }

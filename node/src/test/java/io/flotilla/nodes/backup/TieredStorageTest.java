@@ -159,6 +159,28 @@ class TieredStorageTest {
   }
 
   @Test
+  void aDamagedSegmentIsRememberedAfterARestartAndAnotherLoss(@TempDir Path other)
+      throws Exception {
+    try (var alone = new BackedCluster(1, other)) {
+      alone.create("orders", 1, TopicSettings.newBuilder().setLocalBytes(0));
+      alone.publish("orders", "a");
+      alone.start(url, WEEK);
+      eventually(() -> alone.replicas("orders").get(0).getEvictedBytes(), bytes -> bytes > 0);
+      Path segment = files(url, "s-").get(0);
+      Files.write(segment, new byte[(int) Files.size(segment)]);
+      assertThat(alone.verify()).isNotEmpty();
+      String id = eventually(alone::status, now -> now.getLoss().contains("/s-")).getClusterId();
+
+      alone.nodes.stop(1);
+      Files.delete(url.resolve(id).resolve("cluster"));
+      alone.nodes.restart(1);
+
+      eventually(alone::status, now -> now.getLostObjectsCount() > 0);
+      assertThat(rejected(ERROR_REASON_BACKUP_DAMAGED, alone::now)).contains("lost evicted events");
+    }
+  }
+
+  @Test
   void aLostSegmentThatCannotBeReadDoesNotStopEviction() throws IOException {
     evict("a");
     Path segment = files(url, "s-").get(0);

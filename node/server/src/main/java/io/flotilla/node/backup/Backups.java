@@ -131,7 +131,8 @@ public final class Backups implements AutoCloseable {
       closings.reopenExpired();
     }
     if (leadership != null && backup.getLossUnixMs() > seen.getLossUnixMs() && seen.getRun() != 0) {
-      LOG.warn("the backup has lost an object: {}", backup.getLoss());
+      LOG.warn(
+          "the backup has lost an object: {}", backup.getLoss().lines().findFirst().orElse(""));
     }
     seen = backup;
     groups.forgetEnded();

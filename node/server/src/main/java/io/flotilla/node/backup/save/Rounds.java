@@ -1,6 +1,6 @@
 package io.flotilla.node.backup.save;
 
-import com.google.common.base.Splitter;
+import com.google.common.collect.Iterables;
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.backup.format.PointList;
@@ -25,14 +25,13 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -265,25 +264,23 @@ public final class Rounds {
     }
     openLoss = open;
     if (!newLoss.isEmpty()) {
-      // The next leader reads these back. A listing does not show damage that keeps the size.
-      Stream<String> evicted =
-          results.stream()
-              .filter(one -> one.getUnrepairableTopicIdsCount() > 0)
-              .flatMap(one -> one.getLostSegmentsList().stream());
-      BackupState backup = leader.image().backup();
-      List<String> earlier = Splitter.on("; ").splitToList(backup.getLoss());
-      if (earlier.size() > 1
-          && context.time().unixMs() - backup.getLossUnixMs() < backup.getKeepMs()) {
-        evicted = Stream.concat(evicted, earlier.stream());
-      }
-      String loss =
-          Stream.concat(Stream.of(newLoss), evicted)
-              .distinct()
-              .limit(LOSSES_MAX)
-              .collect(Collectors.joining("; "));
-      leader.commit(change().setLoss(loss).build());
+      leader.commit(change().setLoss(withOtherSegments(newLoss, results)).build());
       newLoss = "";
     }
+  }
+
+  /**
+   * A listing does not show damage that keeps an object's size. So the metadata also names the
+   * other segments that are lost or were lately, and the next leader reads them back.
+   */
+  private String withOtherSegments(String loss, Collection<GroupSaved> results) {
+    Set<String> all = new LinkedHashSet<>(List.of(loss));
+    results.stream()
+        .filter(one -> one.getUnrepairableTopicIdsCount() > 0)
+        .forEach(one -> all.addAll(one.getLostSegmentsList()));
+    BackupState backup = leader.image().backup();
+    backup.getLoss().lines().filter(earlier -> earlier.contains("/s-")).forEach(all::add);
+    return String.join("\n", Iterables.limit(all, LOSSES_MAX));
   }
 
   /** Continues after the points that exist, also after those of a copy of this cluster. */

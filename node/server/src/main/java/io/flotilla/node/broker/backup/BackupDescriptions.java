@@ -57,7 +57,9 @@ public final class BackupDescriptions {
             .setExcludedTopics(
                 (int) image.topics().values().stream().filter(one -> !one.isBackedUp()).count());
     if (backups.unixMs() - state.getLossUnixMs() < state.getKeepMs()) {
-      backup.setLoss(state.getLoss()).setLossUnixMs(state.getLossUnixMs());
+      backup
+          .setLoss(state.getLoss().lines().findFirst().orElse(""))
+          .setLossUnixMs(state.getLossUnixMs());
     }
     for (GroupSaved behind : Iterables.limit(status.behind(), LISTED_MAX)) {
       long number = behind.getGroup().getRaftGroup();

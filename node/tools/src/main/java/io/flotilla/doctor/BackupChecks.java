@@ -73,7 +73,8 @@ public final class BackupChecks {
         lag == null ? "the backup has no whole point yet" : "restorable up to " + ago(lag);
     late(status, found);
     String missed =
-        DisplayFormat.count(status.missedEvents(), "event") + " missed: deleted before the upload";
+        DisplayFormat.count(status.missedEvents(), "event")
+            + " missed: deleted before a point had them";
     if (status.missedEvents() > 0 && !found.isEmpty()) { // Alone it needs no action: it is past.
       found.warn(missed);
     }

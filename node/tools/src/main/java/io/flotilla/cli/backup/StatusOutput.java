@@ -136,7 +136,9 @@ record StatusOutput(
     add(
         lines,
         "missed",
-        missedEvents == 0 ? "" : Text.count(missedEvents, "event") + ", deleted before the upload");
+        missedEvents == 0
+            ? ""
+            : Text.count(missedEvents, "event") + ", deleted before a point had them");
     add(
         lines,
         "foreign",

@@ -9,6 +9,7 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.Catalog;
 import io.flotilla.proto.state.v1.CatalogTopic;
 import io.flotilla.proto.state.v1.Cleanup;
+import io.flotilla.proto.state.v1.LaggingPartition;
 import io.flotilla.proto.state.v1.Point;
 import io.flotilla.proto.state.v1.PointGroup;
 import java.time.Instant;
@@ -35,7 +36,7 @@ public final class SavedCluster {
   private final Map<Long, PointGroup> groups = new HashMap<>();
   private final Map<Long, ManifestIndex> indexes;
   private final Set<Long> read = ConcurrentHashMap.newKeySet();
-  private final Map<PartitionId, Long> lagging = new HashMap<>();
+  private final Map<PartitionId, LaggingPartition> lagging = new HashMap<>();
 
   /** Reads a point and its catalog. */
   public SavedCluster(BackupFolder folder, PointName name, Executor readers) {
@@ -55,7 +56,7 @@ public final class SavedCluster {
     indexes.keySet().retainAll(groups.keySet());
     groups.values().stream()
         .flatMap(group -> group.getLaggingList().stream())
-        .forEach(one -> lagging.put(PartitionId.of(one.getPartitionId()), one.getSinceUnixMs()));
+        .forEach(one -> lagging.put(PartitionId.of(one.getPartitionId()), one));
   }
 
   private Catalog checked(Catalog read) {
@@ -144,7 +145,13 @@ public final class SavedCluster {
     long earliest = Long.MAX_VALUE;
     for (int i = 0; i < topic.getPartitions(); i++) {
       PartitionId id = new PartitionId((int) topic.getTopicId(), i);
-      long since = lagging.getOrDefault(id, group(topic.getRaftGroups(i)).getBehindSinceUnixMs());
+      LaggingPartition lag = lagging.get(id);
+      if (lag != null && lag.getOvertaken()) {
+        return "partition %s-%d has no events: none of those that retention kept was uploaded yet"
+            .formatted(topic.getName(), i);
+      }
+      long since =
+          lag != null ? lag.getSinceUnixMs() : group(topic.getRaftGroups(i)).getBehindSinceUnixMs();
       if ((since != 0 || lags(id)) && since < earliest) {
         earliest = since;
         boolean compacted = topic.getSettings().getCleanupValue() > Cleanup.CLEANUP_DELETE_VALUE;

@@ -218,6 +218,8 @@ public final class GroupBackup {
               .filter(Objects::nonNull)
               .forEach(saved.getGroupBuilder()::addLagging);
           if (saved.getGroup().getLaggingCount() > 0) {
+            all.forEach(PartitionBackup::cut); // The uploads took long, so the backlog has changed.
+            saved.setWaitingBytes(all.stream().mapToLong(PartitionBackup::waitingBytes).sum());
             throw stillUploading();
           }
         });

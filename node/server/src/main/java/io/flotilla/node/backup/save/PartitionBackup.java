@@ -326,7 +326,7 @@ final class PartitionBackup {
         manifests.add(id, entry);
       } else if (entry.hasLog()) {
         addBounds(entry.getLog());
-        LaggingPartition lacking = whole ? null : lagFrom(entry.getLog().getEndOffset());
+        LaggingPartition lacking = whole ? null : lagOf(entry.getLog());
         manifests.whenFinished(
             () -> {
               listedSchedule = sofar;
@@ -400,7 +400,8 @@ final class PartitionBackup {
     return entry;
   }
 
-  private LaggingPartition lagFrom(long end) {
+  private LaggingPartition lagOf(SavedLog saved) {
+    long end = saved.getEndOffset();
     List<StoredBatch> first =
         read(
             (reader, state) ->
@@ -408,6 +409,7 @@ final class PartitionBackup {
     return LaggingPartition.newBuilder()
         .setPartitionId(id.toLong())
         .setEndOffset(end)
+        .setOvertaken(end > 0 && end <= saved.getLogStartOffset())
         .setSinceUnixMs(
             first.isEmpty() ? cut.getLastAppendTimeUnixMs() : first.get(0).getAppendTimeUnixMs())
         .build();

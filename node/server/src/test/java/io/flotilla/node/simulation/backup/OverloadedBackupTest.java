@@ -84,6 +84,24 @@ class OverloadedBackupTest {
   }
 
   @Test
+  void aPointSaysThatRetentionHasOvertakenItsUploads() {
+    round();
+    append(0, 100);
+    world.meanwhile =
+        () -> {
+          if (!segmentNames().isEmpty()) {
+            world.nowMs += 10_000;
+            cluster.apply(id, Machine.trimOf(id, 80).toBuilder());
+          }
+        };
+
+    GroupSaved saved = round();
+
+    assertThat(saved.getGroup().getLagging(0).getOvertaken()).isTrue();
+    assertThat(saved.getWaitingBytes()).as("20 events").isBetween(20_000L, 25_000L);
+  }
+
+  @Test
   void aLongListOfSegmentsDoesNotEndEachCycleAtOnce() {
     append(0, 2_000);
     Manifest first = round().getGroup().getManifest();

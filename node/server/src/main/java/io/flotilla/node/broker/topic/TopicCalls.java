@@ -47,6 +47,7 @@ public record TopicCalls(
     BackupFirst backup) {
 
   private static final int TOPICS_MAX = 5_000;
+  private static final int NO_TOPIC_ID = Integer.MAX_VALUE;
   private static final int REQUEST_ID_CHARS_MAX = 64;
   private static final Duration READY_WAIT_MAX = Duration.ofSeconds(10);
 
@@ -285,6 +286,9 @@ public record TopicCalls(
         topic.setTopicId(known.topicId());
       }
       if (backup.backups().runs()) {
+        if (topic.getTopicId() == 0) { // A topic that gets this name meanwhile has no backup.
+          topic.setTopicId(NO_TOPIC_ID);
+        }
         topic.setSkipBackup(true); // This node does that.
       }
     }

@@ -188,13 +188,17 @@ public final class GroupCommitter {
   /**
    * Queues a batch. Completes with the outcome on the apply thread, or fails with a
    * FlotillaException.
+   *
+   * @param closed returns an error if the topic is closed. It is asked under the queue's lock, so
+   *     that no batch follows the last backup before a deletion
    */
-  CompletableFuture<AppendOutcome> append(PartitionId partition, AppendBatch batch) {
+  CompletableFuture<AppendOutcome> append(
+      PartitionId partition, AppendBatch batch, Supplier<@Nullable FlotillaException> closed) {
     FlotillaException refused = rejection.get();
     if (refused != null) {
       return CompletableFuture.failedFuture(refused);
     }
-    return submit(commandFor(partition).setAppend(batch).build());
+    return submit(commandFor(partition).setAppend(batch).build(), closed);
   }
 
   /** Queues a trim. Completes like {@link #append}. */
@@ -224,10 +228,15 @@ public final class GroupCommitter {
    * events waits for a full disk. Completes like {@link #append}.
    */
   public CompletableFuture<AppendOutcome> command(PartitionCommand command) {
+    return command(command, () -> null);
+  }
+
+  CompletableFuture<AppendOutcome> command(
+      PartitionCommand command, Supplier<@Nullable FlotillaException> closed) {
     boolean stores =
         command.getImportBatches().getBatchesCount() > 0 || ScheduleChanges.storesEvents(command);
     FlotillaException refused = stores ? rejection.get() : null;
-    return refused == null ? submit(command) : CompletableFuture.failedFuture(refused);
+    return refused == null ? submit(command, closed) : CompletableFuture.failedFuture(refused);
   }
 
   /** Queues the deletion of a partition. Completes like {@link #append}. */
@@ -240,12 +249,21 @@ public final class GroupCommitter {
   }
 
   private CompletableFuture<AppendOutcome> submit(PartitionCommand wanted) {
+    return submit(wanted, () -> null);
+  }
+
+  private CompletableFuture<AppendOutcome> submit(
+      PartitionCommand wanted, Supplier<@Nullable FlotillaException> closed) {
     int bytes = wanted.getSerializedSize() + COMMAND_OVERHEAD;
     if (bytes > entryBytesMax) { // Its entry would fail, and with it the barriers of others.
       return CompletableFuture.failedFuture(ProposalException.tooLarge(bytes, entryBytesMax));
     }
     Pending pending = new Pending(wanted, new CompletableFuture<>());
     synchronized (this) {
+      FlotillaException refused = closed.get();
+      if (refused != null) {
+        return CompletableFuture.failedFuture(refused);
+      }
       Turn turn = queues.get(wanted.getPartitionId());
       if (turn == null) {
         turn = new Turn(wanted.getPartitionId());

@@ -150,7 +150,7 @@ public final class Partition {
     CompletableFuture<Appended> result = new CompletableFuture<>();
     var unused =
         committer
-            .append(id, batch)
+            .append(id, batch, this::writeError)
             .whenComplete(
                 (outcome, fault) -> {
                   inFlight.giveBack(user, bytes);
@@ -161,10 +161,15 @@ public final class Partition {
 
   /** The failure of a client's write, if this is not the leader or a restore fills the topic. */
   <T> @Nullable CompletableFuture<T> refusesWrite() {
-    FlotillaException restoring = gate.ofWrite();
+    FlotillaException restoring = writeError();
     return restoring != null
         ? CompletableFuture.failedFuture(restoring)
         : leads() ? null : notLeader();
+  }
+
+  /** Why the topic takes no writes; null if it does. */
+  @Nullable FlotillaException writeError() {
+    return gate.ofWrite(requireNonNull(sized.get()).getBackup());
   }
 
   /** How long the last entry of its Raft group took to apply. */

@@ -3,6 +3,7 @@ package io.flotilla.node.partition;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.state.v1.BackupProgress;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,17 @@ public record RestoreGate(int topicId, Supplier<MetadataImage> image) {
       return FlotillaException.notLeader("topic \"" + topic.name() + "\" is being deleted", null);
     }
     return topic != null && topic.isRestoring() ? topic.restoringError() : null;
+  }
+
+  /**
+   * Likewise, for a leader whose metadata may not show yet what the last leader's did. A forced
+   * recovery may lower the revision, but it also begins a new run of the backup.
+   */
+  @Nullable FlotillaException ofWrite(BackupProgress log) {
+    MetadataImage now = image.get();
+    return now.revision() < log.getClosedRevision() && now.backup().getRun() == log.getRun()
+        ? FlotillaException.notLeader("the topic is being deleted", null)
+        : ofWrite();
   }
 
   /** The error for a read; null if it is allowed, as on a standby. */

@@ -60,7 +60,7 @@ public final class ScheduleProposer {
     }
     return partition
         .committer()
-        .command(command)
+        .command(command, partition::writeError)
         .whenComplete((outcome, fault) -> inFlight.release(user, bytes))
         .thenApply(outcome -> accepted(partition, outcome, nowMs));
   }

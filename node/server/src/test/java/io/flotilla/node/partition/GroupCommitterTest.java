@@ -115,7 +115,8 @@ class GroupCommitterTest {
     responses.add(
         committer.append(
             partition,
-            AppendBatch.newBuilder().setBatch(batch).setFirstSequence(sequence++).build()));
+            AppendBatch.newBuilder().setBatch(batch).setFirstSequence(sequence++).build(),
+            () -> null));
   }
 
   private List<Integer> entries() {

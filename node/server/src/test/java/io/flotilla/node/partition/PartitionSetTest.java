@@ -11,10 +11,13 @@ import io.flotilla.node.model.ManualTime;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.TrustedTime;
 import io.flotilla.node.store.Table;
+import io.flotilla.proto.state.v1.BackupState;
+import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -117,6 +120,21 @@ class PartitionSetTest extends PartitionSetFixture {
     }
 
     assertThat(orders.status().appliedIndex() - before).isLessThan(500);
+  }
+
+  @Test
+  void aLeaderWithOlderMetadataThanTheLastBackupBeforeADeletionTakesNoEvent() {
+    publishMetadata(backedUp(2));
+    Partition orders = led();
+    PartitionCommand.Builder begin = PartitionCommand.newBuilder().setPartitionId(ORDERS.toLong());
+    begin.getBeginBackupBuilder().setRun(1).setClosedRevision(3).getCycleBuilder().setNumber(1);
+    assertThat(orders.committer().command(begin.build())).succeedsWithin(SOON);
+
+    assertThat(orders.append(batch("late"), "")).failsWithin(SOON);
+
+    publishMetadata(backedUp(4)); // The deletion has failed, and the topic is open again.
+    assertThat(orders.append(batch("a"), "")).succeedsWithin(SOON);
+    assertThat(orders.highWatermark()).isOne();
   }
 
   /** The backup would lack that event. */
@@ -222,5 +240,27 @@ class PartitionSetTest extends PartitionSetFixture {
     publishMetadata(topic(true));
 
     assertThat(led().read(0, 1, "").batches()).hasSize(1);
+  }
+
+  private MetadataImage backedUp(long revision) {
+    MetadataImage base = topic(true);
+    return new MetadataImage(
+        revision,
+        base.nodes(),
+        base.topics(),
+        base.topicsById(),
+        base.groups(),
+        base.nextTopicId(),
+        base.nextGroup(),
+        Set.of(),
+        3,
+        base.joinTokens(),
+        base.access(),
+        null,
+        0,
+        0,
+        List.of(),
+        base.producers(),
+        BackupState.newBuilder().setRun(1).setRunning(true).build());
   }
 }

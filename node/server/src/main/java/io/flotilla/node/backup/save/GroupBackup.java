@@ -250,6 +250,7 @@ public final class GroupBackup {
                     BeginBackup.newBuilder()
                         .setRun(context.run())
                         .setCycle(cycle)
+                        .setClosedRevision(image.isClosed(one.id.topicId()) ? image.revision() : 0)
                         .setCompacting(
                             topic != null
                                 && topic.compacts()

@@ -168,6 +168,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
     if (log.state().getNextOffset() > before.getNextOffset()
         || log.state().getLogStartOffset() > before.getLogStartOffset()
         || log.state().getLocalStartOffset() > before.getLocalStartOffset()
+        || log.state().getBackup().getClosedRevision() != before.getBackup().getClosedRevision()
         || !log.state().getSchedule().equals(before.getSchedule())) {
       changed.add(partition);
     }

@@ -75,7 +75,7 @@ final class SegmentChanges {
         || command.getCycle().getNumber() < progress.getCycle().getNumber()) {
       return ERROR_REASON_NO_BACKUP;
     }
-    progress.setCycle(command.getCycle());
+    progress.setCycle(command.getCycle()).setClosedRevision(command.getClosedRevision());
     return ERROR_REASON_UNSPECIFIED;
   }
 
@@ -96,7 +96,7 @@ final class SegmentChanges {
       progress.clearSegmentBytes();
     }
     batch.deleteRange(Table.HISTORIES, SegmentRows.key(place, local), place.to());
-    progress.clearCycle().setRun(run).setSavedOffset(local);
+    progress.clearCycle().clearClosedRevision().setRun(run).setSavedOffset(local);
   }
 
   private ErrorReason evict(Evict command) {

@@ -171,7 +171,7 @@ class OddRestoresTest {
     source.now();
     source.publish("orders", "b");
     bucket.hang((kind, name) -> kind == Kind.PUT && name.contains("/m-"));
-    var round = CompletableFuture.supplyAsync(source::now);
+    var round = CompletableFuture.supplyAsync(source::now, task -> new Thread(task).start());
     eventually(bucket::waiting, uploads -> uploads > 0);
     source.restore(RestoreTopicRequest.newBuilder().setTopic("orders").setNewName("copy"));
     bucket.heal();
@@ -192,7 +192,9 @@ class OddRestoresTest {
     source.now();
     source.publish("orders", "b");
     bucket.hang(FaultyBucket.PUTS);
-    var trim = CompletableFuture.runAsync(() -> source.trim("orders", -1));
+    var trim =
+        CompletableFuture.runAsync(
+            () -> source.trim("orders", -1), task -> new Thread(task).start());
     eventually(bucket::waiting, uploads -> uploads > 0);
 
     source.publish("orders", "late");

@@ -274,7 +274,9 @@ class TieredStorageTest {
     cluster.stop();
     try (FaultyBucket mount = FaultyBucket.at(dir.resolve("hangs"))) {
       mount.hang(ALL);
-      var late = CompletableFuture.runAsync(() -> cluster.start(mount.url(), WEEK));
+      var late =
+          CompletableFuture.runAsync(
+              () -> cluster.start(mount.url(), WEEK), task -> new Thread(task).start());
       eventually(mount::waiting, count -> count > 0);
       cluster.start(url, WEEK);
       cluster.now();

@@ -163,7 +163,9 @@ class PublishStreamTest extends ClusterFixture {
             CallOptions.DEFAULT.withDeadlineAfter(Duration.ofSeconds(30)));
     call.write(PublishStreamRequest.newBuilder().setOpen(OpenPublish.getDefaultInstance()).build());
     var move = MoveLeaderRequest.newBuilder().setTopic(topic.getName()).setNodeId(follower).build();
-    var moved = CompletableFuture.runAsync(() -> admin(1).moveLeader(move));
+    var moved =
+        CompletableFuture.runAsync(
+            () -> admin(1).moveLeader(move), task -> new Thread(task).start());
     List<ErrorReason> reasons = new ArrayList<>();
     for (var response = call.read(); !response.hasAck(); response = call.read()) {
       if (response.hasReject()) {

@@ -43,6 +43,11 @@ final class PartitionBackup {
 
   private static final int SEGMENTS_A_PAGE = 1_000;
 
+  /**
+   * A new run uploads the whole log again. Its first manifest waits for only this many segments.
+   */
+  private static final int COVERING_SEGMENTS_MAX = 4;
+
   final PartitionId id;
   private final LeaderLog log;
   private final ManifestWriter manifests;
@@ -230,6 +235,7 @@ final class PartitionBackup {
   /** Whether segments have the batches that were in the newest point's manifest. */
   boolean covers(PointGroup published) {
     return savedBytes >= 0
+        || addedBytes >= (long) COVERING_SEGMENTS_MAX * limits.segmentBytes()
         || published.getManifest().getParts() == 0
         || published.getLaggingList().stream()
             .filter(one -> one.getPartitionId() == id.toLong())

@@ -102,6 +102,18 @@ class OverloadedBackupTest {
   }
 
   @Test
+  void aNewRunWritesManifestsLongBeforeItReachesTheLastRunsBacklog() {
+    append(0, 500);
+    PointGroup.Builder last =
+        PointGroup.newBuilder().setManifest(Manifest.newBuilder().setParts(1));
+    last.addLaggingBuilder().setPartitionId(id.toLong()).setEndOffset(490);
+    newest = last.build();
+    world.meanwhile = () -> world.nowMs += 200;
+
+    assertThat(round().getGroup().getLaggingList()).anyMatch(one -> one.getEndOffset() < 490);
+  }
+
+  @Test
   void aLongListOfSegmentsDoesNotEndEachCycleAtOnce() {
     append(0, 2_000);
     Manifest first = round().getGroup().getManifest();

@@ -8,6 +8,7 @@ import io.flotilla.node.core.log.EvictedPart;
 import io.flotilla.node.core.log.Histories;
 import io.flotilla.node.core.log.LogDigest;
 import io.flotilla.node.core.log.LogReader;
+import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.metrics.TopicTraffic;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.HeapCharge;
@@ -213,7 +214,9 @@ public final class Partition {
    * and fails like an append. Fails with OFFSET_OUT_OF_RANGE beyond the high watermark.
    */
   public CompletableFuture<Long> trim(long upToOffset) {
-    return cleanup.trim(Trim.newBuilder().setUpToOffset(upToOffset).build());
+    boolean known = gate.image().get().featureLevel() >= MetadataLimits.BACKUP_LEVEL;
+    return cleanup.trim(
+        Trim.newBuilder().setUpToOffset(upToOffset).setDeleteBeforeGap(known).build());
   }
 
   /** Retention and compaction. */

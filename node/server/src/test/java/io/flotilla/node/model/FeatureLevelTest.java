@@ -119,6 +119,7 @@ class FeatureLevelTest {
                 Set.of(
                     "AppendBatch.known_producer_only",
                     "Compact.small",
+                    "Trim.delete_before_gap",
                     "Compact.date_tombstones_last",
                     "PartitionCommand.begin_backup",
                     "PartitionCommand.add_segment",

@@ -211,7 +211,7 @@ final class EventLog {
         }
       }
       skipTo(command.getEndOffset(), source.getLogStartOffset(), batch);
-      trimTo(Math.min(source.getLogStartOffset(), state.getNextOffset()), batch);
+      trimTo(Math.min(source.getLogStartOffset(), state.getNextOffset()), true, batch);
     }
     AppendOutcome.Builder outcome = AppendOutcome.newBuilder();
     if (state.hasSchedule()) {
@@ -226,7 +226,7 @@ final class EventLog {
     if (offset > end && offset > sourceStart) {
       put(state.toBuilder().setNextOffset(offset).setGapsBelowOffset(offset), batch);
     } else if (offset > end) {
-      trimTo(end, batch);
+      trimTo(end, true, batch);
       TimeBlocks.trimmed(place, end, offset, batch);
       put(state.toBuilder().setLogStartOffset(offset).setNextOffset(offset), batch);
     }
@@ -363,15 +363,15 @@ final class EventLog {
     if (upTo < 0 || upTo > state.getNextOffset()) {
       response.setError(ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE);
     } else {
-      trimTo(upTo, batch);
+      trimTo(upTo, command.getDeleteBeforeGap(), batch);
     }
     return response.setLogStartOffset(state.getLogStartOffset()).build();
   }
 
-  private void trimTo(long offset, WriteBatch batch) {
+  private void trimTo(long offset, boolean beforeGap, WriteBatch batch) {
     if (offset > state.getLogStartOffset()) {
       long before = state.getStoredBytes() - state.getEvictedBytes();
-      put(new LogPrefix(place, state, batch).remove(offset).toBuilder(), batch);
+      put(new LogPrefix(place, state, batch).remove(offset, beforeGap).toBuilder(), batch);
       bytesToReclaim += before - (state.getStoredBytes() - state.getEvictedBytes());
     }
   }

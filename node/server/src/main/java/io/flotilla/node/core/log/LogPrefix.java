@@ -1,5 +1,6 @@
 package io.flotilla.node.core.log;
 
+import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
@@ -14,7 +15,7 @@ import io.flotilla.proto.state.v1.Segment;
  */
 record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
 
-  /** The start of the batch that contains the offset; the offset itself if no batch does. */
+  /** The start of the last batch that begins at or before the offset; else the offset itself. */
   static long firstKept(View view, KeyPrefix place, long offset) {
     try (View.Cursor rows =
         view.scanBackward(Table.EVENTS, place.eventKey(0), place.eventKey(offset + 1))) {
@@ -46,8 +47,12 @@ record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
     }
   }
 
-  /** Deletes the batches entirely below a new, higher log start. Returns the new state. */
-  PartitionState remove(long upTo) {
+  /**
+   * Deletes the batches entirely below a new, higher log start. Returns the new state.
+   *
+   * @param beforeGap see {@code Trim.delete_before_gap}
+   */
+  PartitionState remove(long upTo, boolean beforeGap) {
     PartitionState.Builder after = state.toBuilder().setLogStartOffset(upTo);
     long start = state.getLogStartOffset();
     if (EvictedPart.contains(state, start)) {
@@ -56,19 +61,31 @@ record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
       removeIndex(firstKept(batch, place, state, start), to);
     }
     if (!EvictedPart.contains(state, upTo)) {
-      removeLocal(upTo, after.clearLocalStartOffset());
+      boolean inNoBatch = upTo == state.getNextOffset() || (beforeGap && isInGap(upTo));
+      removeLocal(inNoBatch ? upTo : firstKept(batch, place, upTo), after.clearLocalStartOffset());
     }
     SegmentChanges segments = new SegmentChanges(place, after.build(), batch);
     segments.trimmed(start);
     return segments.state();
   }
 
+  private boolean isInGap(long offset) {
+    if (offset >= LogReader.gapsBelow(state)) {
+      return false;
+    }
+    try (View.Cursor rows =
+        batch.scanBackward(Table.EVENTS, place.eventKey(0), place.eventKey(offset + 1))) {
+      return !rows.next()
+          || BatchOffsets.next(BatchRows.decode(place.partition(), rows.value())) <= offset;
+    }
+  }
+
   /** The evicted bytes stay counted, until their segments are removed. */
-  private void removeLocal(long upTo, PartitionState.Builder after) {
+  private void removeLocal(long to, PartitionState.Builder after) {
     long id = place.number();
     long from = firstKept(batch, place, EvictedPart.localStart(state));
     long firstMark = firstMark(from);
-    long to = upTo == state.getNextOffset() ? upTo : firstKept(batch, place, upTo);
+
     boolean all = to == state.getNextOffset();
     CompactionState compaction =
         all

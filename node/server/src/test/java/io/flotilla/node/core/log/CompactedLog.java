@@ -40,7 +40,7 @@ class CompactedLog {
             nowMs,
             PartitionCommand.newBuilder()
                 .setPartitionId(P0.toLong())
-                .setTrim(Trim.newBuilder().setUpToOffset(upTo))
+                .setTrim(Trim.newBuilder().setUpToOffset(upTo).setDeleteBeforeGap(true))
                 .build()));
   }
 

@@ -286,4 +286,20 @@ class CompactionTest extends CompactedLog {
     compact(5_001);
     assertThat(log()).containsExactly("5000 other=1");
   }
+
+  @Test
+  void aTrimIntoAGapDeletesTheBatchBeforeIt() {
+    append("secret=1");
+    append("a=1", "a=2");
+    append("a=3");
+    compact(4);
+    LogReader reader = machine.reader(P0);
+    long before = reader.state().getStoredBytes();
+
+    trim(2);
+
+    assertThat(reader.firstKept()).isEqualTo(2);
+    assertThat(reader.state().getStoredBytes()).isBetween(1L, before / 2);
+    assertThat(reader.read(2, 4, 1_000)).extracting(StoredBatch::getBaseOffset).containsExactly(3L);
+  }
 }

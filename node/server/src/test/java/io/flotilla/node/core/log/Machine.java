@@ -136,7 +136,7 @@ public final class Machine {
   public static PartitionCommand trimOf(PartitionId partition, long upTo) {
     return PartitionCommand.newBuilder()
         .setPartitionId(partition.toLong())
-        .setTrim(Trim.newBuilder().setUpToOffset(upTo))
+        .setTrim(Trim.newBuilder().setUpToOffset(upTo).setDeleteBeforeGap(true))
         .build();
   }
 

@@ -9,9 +9,11 @@ public final class RaftGroupUuids {
 
   private final Map<Long, RaftGroupId> ids = new ConcurrentHashMap<>();
 
-  /** Records the id each time that Ratis opens a group. */
+  /** Call it each time that Ratis opens a group. Only the ids of recovered groups take memory. */
   public void opened(RaftGroupId id) {
-    ids.put(RaftGroupIds.fromRatis(id), id);
+    ids.compute(
+        RaftGroupIds.fromRatis(id),
+        (group, last) -> id.equals(RaftGroupIds.toRatis(group)) ? null : id);
   }
 
   /** The group's Ratis id. For an unknown group, assumes that it was never recovered. */

@@ -269,12 +269,16 @@ public final class Backups implements AutoCloseable {
   /**
    * Like {@link #now} for some topics, on any node. Makes one attempt.
    *
-   * @param close whether they take no writes from now on, because they are about to be deleted
+   * @param closingId unless 0, they take no writes from now on, because they are about to be
+   *     deleted
    */
   public CompletableFuture<?> saveTopics(
-      Collection<Integer> topicIds, boolean close, Duration max) {
+      Collection<Integer> topicIds, long closingId, Duration max) {
     SaveTopics.Builder task =
-        SaveTopics.newBuilder().addAllTopicIds(topicIds).setClose(close).setWaitMs(max.toMillis());
+        SaveTopics.newBuilder()
+            .addAllTopicIds(topicIds)
+            .setClosingId(closingId)
+            .setWaitMs(max.toMillis());
     int leader = node.router().metadataLeader().nodeId(node.router().nodeId());
     return peers.run(leader, RunBackupTaskRequest.newBuilder().setSaveTopics(task), max);
   }

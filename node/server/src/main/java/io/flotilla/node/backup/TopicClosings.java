@@ -25,11 +25,12 @@ record TopicClosings(BackupNode node) {
       SaveTopics task, BiFunction<Set<Integer>, Duration, CompletableFuture<Rounds.Result>> now) {
     Set<Integer> ids = Set.copyOf(task.getTopicIdsList());
     Duration max = Duration.ofMillis(task.getWaitMs());
-    if (!task.getClose()) {
+    if (task.getClosingId() == 0) {
       return now.apply(ids, max);
     }
     ClosedTopics closed =
         ClosedTopics.newBuilder()
+            .setId(task.getClosingId())
             .addAllTopicIds(task.getTopicIdsList())
             .setUntilUnixMs(node.time().unixMs() + max.plus(DELETING_MAX).toMillis())
             .build();

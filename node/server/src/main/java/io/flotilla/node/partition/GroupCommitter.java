@@ -212,8 +212,9 @@ public final class GroupCommitter {
   }
 
   /** Queues a committed-offset command, even if a disk is full. Completes like {@link #append}. */
-  CompletableFuture<AppendOutcome> offsetCommand(PartitionId partition, OffsetCommand command) {
-    return submit(commandFor(partition).setCommittedOffset(command).build());
+  CompletableFuture<AppendOutcome> offsetCommand(
+      PartitionId partition, OffsetCommand command, Supplier<@Nullable FlotillaException> closed) {
+    return submit(commandFor(partition).setCommittedOffset(command).build(), closed);
   }
 
   /** Queues a coordinator's command, even if a disk is full. Completes like {@link #append}. */

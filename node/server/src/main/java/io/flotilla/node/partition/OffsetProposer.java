@@ -63,7 +63,7 @@ public final class OffsetProposer {
               "too many commits are in flight to partition " + partition.id(), RETRY_AFTER));
     }
     return committer
-        .offsetCommand(partition.id(), command)
+        .offsetCommand(partition.id(), command, partition::writeError)
         .whenComplete((outcome, fault) -> inFlight.release(user, bytes))
         .thenApply(outcome -> accepted(command, outcome));
   }
@@ -134,7 +134,9 @@ public final class OffsetProposer {
 
   /** All rows, by consumer group. See {@link OffsetRows#all}. */
   public Map<String, OffsetState> all() {
-    return OffsetRows.all(view, partition.id());
+    Map<String, OffsetState> rows = OffsetRows.all(view, partition.id());
+    unread.retainAll(rows.keySet()); // No report follows for a group whose offset was deleted.
+    return rows;
   }
 
   /**

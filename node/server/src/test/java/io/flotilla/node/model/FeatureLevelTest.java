@@ -45,6 +45,7 @@ class FeatureLevelTest {
           Map.entry("CreateTopic.restoring", 3),
           Map.entry("CreateTopic.earlier_partition_counts", 3),
           Map.entry("AlterTopic.restore", 3),
+          Map.entry("DeleteTopic.closing_id", 3),
           Map.entry("AccessState.restored", 3),
           Map.entry("StoredTopicSettings.backup", 3),
           Map.entry("StoredTopicSettings.local_ms", 3),

@@ -123,7 +123,13 @@ public final class GroupBackup {
           }
           ManifestWriter writer = continueCycle(step, published.getManifest(), ids, image);
           writer.begin();
-          each(ids, writer).forEach(PartitionBackup::noteOffsets);
+          List<PartitionBackup> all = each(ids, writer);
+          List<PartitionBackup> closed =
+              all.stream().filter(one -> image.isClosed(one.id.topicId())).toList();
+          if (!closed.isEmpty()) { // Waits for their last offset commits.
+            begin(closed, writer.cycle(), image);
+          }
+          all.forEach(PartitionBackup::noteOffsets);
           writer.uploadAbove(context.limits().pageBytes() * 8); // Many groups wait for step 2.
           round = step.getRound();
         });

@@ -17,6 +17,8 @@ import io.flotilla.proto.types.v1.Resource;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BiFunction;
 
 /**
  * Backs topics up before a request deletes their events, so that the deletion can be undone.
@@ -27,9 +29,6 @@ public record BackupFirst(Router router, Backups backups) {
   /** On a slow line, the round in progress may take 20 s. */
   private static final Duration WAIT_MAX = Duration.ofSeconds(30);
 
-  /** Topics stay closed for at least 15 s after their backup. */
-  private static final Duration DELETING_MAX = Duration.ofSeconds(12);
-
   boolean covers(TopicInfo topic) {
     return backups.runs() && topic.isBackedUp() && !topic.isRestoring();
   }
@@ -39,22 +38,31 @@ public record BackupFirst(Router router, Backups backups) {
    * up. Fails with BACKUP_INCOMPLETE, also if the backup is stopped meanwhile.
    */
   CompletableFuture<Long> run(List<TopicInfo> topics, RequestContext context) {
-    return run(topics, false, context);
+    return run(
+        topics,
+        context,
+        (ids, left) -> backups.saveTopics(ids, 0, left).thenApply(done -> backups.unixMs() + 1));
   }
 
-  /** Like {@link #run}, and closes the topics first. So the backup has their very last event. */
+  /**
+   * Like {@link #run}, and closes the topics to writers first. So the backup has their very last
+   * event. Completes with the id of that closing, which the deletion must name; 0 if none is backed
+   * up.
+   */
   CompletableFuture<Long> close(List<TopicInfo> topics, RequestContext context) {
-    return run(topics, true, context);
-  }
-
-  /** For the deletion after {@link #close}. A later retry could delete events that are newer. */
-  static RequestContext whileClosed(RequestContext context) {
-    RequestContext shorter = context.asking(DELETING_MAX);
-    return context.direct() ? shorter.onlyHere() : shorter;
+    return run(
+        topics,
+        context,
+        (ids, left) -> {
+          long closingId = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+          return backups.saveTopics(ids, closingId, left).thenApply(done -> closingId);
+        });
   }
 
   private CompletableFuture<Long> run(
-      List<TopicInfo> topics, boolean close, RequestContext context) {
+      List<TopicInfo> topics,
+      RequestContext context,
+      BiFunction<List<Integer>, Duration, CompletableFuture<Long>> attempt) {
     List<Integer> ids =
         topics.stream().filter(this::covers).map(TopicInfo::topicId).distinct().toList();
     if (ids.isEmpty()) {
@@ -63,11 +71,11 @@ public record BackupFirst(Router router, Backups backups) {
     Duration max = Comparators.min(WAIT_MAX, context.left().multipliedBy(3).dividedBy(4));
     RequestContext waiting = RequestContext.of(context.caller(), max, context.account());
     return new Retrying(waiting, true)
-        .run(() -> backups.saveTopics(ids, close, waiting.left()))
+        .run(() -> attempt.apply(ids, waiting.left()))
         .handleAsync(
-            (done, fault) -> {
+            (result, fault) -> {
               if (fault == null) {
-                return backups.unixMs() + 1;
+                return result;
               }
               FlotillaException why = StatusMapper.rejection(fault);
               // Not every user may know the bucket, or the other topics.

@@ -6,6 +6,7 @@ import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.controller.Controller;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.TopicName;
 import io.flotilla.node.router.ImageWait;
@@ -252,7 +253,7 @@ public record TopicCalls(
 
   private CompletableFuture<DeleteTopicsResponse> delete(
       DeleteTopicsRequest request, MetadataImage before, RequestContext context) {
-    DeleteTopicsRequest exact = exact(request, before);
+
     List<TopicInfo> atStake =
         request.getTopicsList().stream()
             .filter(topic -> !topic.getSkipBackup() && !topic.getValidateOnly())
@@ -261,12 +262,13 @@ public record TopicCalls(
     return backup
         .close(atStake, context)
         .thenCompose(
-            saved ->
-                new MetadataLeaderCalls(router)
-                    .run(
-                        saved == 0 ? context : BackupFirst.whileClosed(context),
-                        () -> deleteHere(exact, context),
-                        stub -> stub.deleteTopics(exact)))
+            closingId -> deleteOnLeader(exact(request, before, closingId), before, context));
+  }
+
+  private CompletableFuture<DeleteTopicsResponse> deleteOnLeader(
+      DeleteTopicsRequest exact, MetadataImage before, RequestContext context) {
+    return new MetadataLeaderCalls(router)
+        .run(context, () -> deleteHere(exact, context), stub -> stub.deleteTopics(exact))
         .thenApply(response -> withWindow(repeated(exact, response, before), before))
         .thenCompose(response -> gone(exact, response, context));
   }
@@ -278,14 +280,18 @@ public record TopicCalls(
   }
 
   /** Adds topic ids, so that a retry after an unknown outcome cannot delete a recreated topic. */
-  private DeleteTopicsRequest exact(DeleteTopicsRequest request, MetadataImage image) {
+  private DeleteTopicsRequest exact(
+      DeleteTopicsRequest request, MetadataImage image, long closingId) {
     DeleteTopicsRequest.Builder exact = request.toBuilder();
     for (DeleteTopicRequest.Builder topic : exact.getTopicsBuilderList()) {
       TopicInfo known = image.topic(topic.getTopic());
       if (topic.getTopicId() == 0 && known != null) {
         topic.setTopicId(known.topicId());
       }
-      if (backup.backups().runs()) {
+      if (closingId != 0 && !topic.getSkipBackup()) {
+        topic.setClosingId(closingId);
+      }
+      if (closingId != 0 || backup.backups().runs()) {
         if (topic.getTopicId() == 0) { // A topic that gets this name meanwhile has no backup.
           topic.setTopicId(NO_TOPIC_ID);
         }
@@ -365,7 +371,9 @@ public record TopicCalls(
         DeleteTopic.newBuilder()
             .setName(request.getTopic())
             .setTopicId(request.getTopicId())
+            .setClosingId(request.getClosingId())
             .build();
+    FeatureLevel.require(topic, router.image().featureLevel());
     if (request.getValidateOnly()) {
       controller.validate(topic);
       return Optional.empty();

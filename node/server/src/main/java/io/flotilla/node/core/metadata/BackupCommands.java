@@ -127,9 +127,12 @@ record BackupCommands(MetadataState state) {
     state.putBackup(next.clearStoppedUnixMs().setIntervalMs(wanted.getIntervalMs()), batch);
   }
 
-  /** A time exceeds the runs that a recovery of the metadata has lost. */
+  /**
+   * A time exceeds the runs that a recovery of the metadata has lost. What was saved for a deletion
+   * may be gone, so that deletion must fail.
+   */
   static BackupState.Builder nextRun(BackupState now, long timeMs) {
-    return now.toBuilder().setRun(Math.max(timeMs, now.getRun() + 1));
+    return now.toBuilder().clearClosed().setRun(Math.max(timeMs, now.getRun() + 1));
   }
 
   private static void beginPoint(AlterBackup command, WriteBatch batch) {

@@ -254,7 +254,17 @@ record TopicCommands(MetadataState state) {
   }
 
   private int delete(DeleteTopic command, WriteBatch batch) {
-    return delete(existing(command.getName(), command.getTopicId()), batch);
+    TopicInfo topic = existing(command.getName(), command.getTopicId());
+    long closingId = command.getClosingId();
+    if (closingId != 0
+        && state.backup().getClosedList().stream().noneMatch(one -> one.getId() == closingId)) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE,
+          "topic \""
+              + topic.name()
+              + "\" was not deleted, because the backup may lack its newest events: try again");
+    }
+    return delete(topic, batch);
   }
 
   int delete(TopicInfo topic, WriteBatch batch) {

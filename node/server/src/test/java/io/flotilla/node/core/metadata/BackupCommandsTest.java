@@ -1,5 +1,6 @@
 package io.flotilla.node.core.metadata;
 
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_BACKUP_INCOMPLETE;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_LEADER_UNKNOWN;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_NO_BACKUP;
@@ -9,6 +10,7 @@ import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_TOPIC_EXISTS;
 
 import io.flotilla.proto.state.v1.AlterBackup;
 import io.flotilla.proto.state.v1.BackupState;
+import io.flotilla.proto.state.v1.ClosedTopics;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.PointWriter;
 import java.util.List;
@@ -92,5 +94,40 @@ class BackupCommandsTest {
       metadata.done(restore("u" + i, false));
     }
     metadata.refused(ERROR_REASON_INVALID_ARGUMENT, restore("v", false));
+  }
+
+  @Test
+  void aDeletionIsRejectedIfItsTopicWasOpenSinceItsLastBackup() {
+    List.of(Metadata.register(1, "a"), Metadata.register(2, "b"), Metadata.register(3, "c"))
+        .forEach(metadata::done);
+    int topicId = (int) metadata.done(Metadata.newTopic("t", 1, "")).getTopicId();
+    metadata.done(start("/a", 0));
+
+    ClosedTopics expired = close(topicId, 1);
+    metadata.done(of(AlterBackup.newBuilder().setRun(run()).setReopen(expired)));
+    ClosedTopics lost = close(topicId, 2);
+    metadata.refused(ERROR_REASON_BACKUP_INCOMPLETE, deleteAfter(expired));
+
+    metadata.done(of(AlterBackup.newBuilder().setRun(run()).setRestartAfterLoss("emptied")));
+    metadata.refused(ERROR_REASON_BACKUP_INCOMPLETE, deleteAfter(lost));
+
+    ClosedTopics stopped = close(topicId, 3);
+    metadata.done(stop());
+    metadata.done(start("/a", run()));
+    metadata.refused(ERROR_REASON_BACKUP_INCOMPLETE, deleteAfter(stopped));
+
+    metadata.done(deleteAfter(close(topicId, 4)));
+  }
+
+  private ClosedTopics close(int topicId, long id) {
+    ClosedTopics closed = ClosedTopics.newBuilder().addTopicIds(topicId).setId(id).build();
+    metadata.done(of(AlterBackup.newBuilder().setRun(run()).setClose(closed)));
+    return closed;
+  }
+
+  private static MetadataCommand.Builder deleteAfter(ClosedTopics closed) {
+    MetadataCommand.Builder command = Metadata.delete("t", 0);
+    command.getDeleteTopicsBuilder().getTopicsBuilder(0).setClosingId(closed.getId());
+    return command;
   }
 }

@@ -185,6 +185,20 @@ groups:
           description: "It last had the newest point {{ $value | humanizeDuration }} ago."
           runbook_url: docs/operating/alerts.md#flotillastandbybehind
 
+      - alert: FlotillaCleanupBehind
+        expr: >-
+          label_replace(max by (job) (flotilla_retention_failed_partitions) > 0, "task", "retention", "", "")
+          or label_replace(sum by (job) (min_over_time(flotilla_compaction_backlog_bytes[6h])) > 1e9
+          and sum by (job) (delta(flotilla_compaction_backlog_bytes[6h])) >= 0, "task", "compaction", "", "")
+          or label_replace(max by (job) (flotilla_backup_maintenance_lag_seconds) > 86400, "task", "segments", "", "")
+          or label_replace(max by (job) (flotilla_backup_uncollected_seconds) > 3 * 86400, "task", "bucket", "", "")
+        for: 1h
+        labels: {severity: warn}
+        annotations:
+          summary: Cleanup in {{ $labels.job }} does not keep up, so disks or the bucket grow.
+          description: "The task {{ $labels.task }} has a backlog of {{ $value | humanize }}."
+          runbook_url: docs/operating/alerts.md#flotillacleanupbehind
+
       - alert: FlotillaLeadershipFlapping
         expr: max by (job) (flotilla_raft_group_leader_changes) > 3
         for: 10m

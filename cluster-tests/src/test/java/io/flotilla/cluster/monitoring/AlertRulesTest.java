@@ -125,6 +125,29 @@ class AlertRulesTest {
   }
 
   @Test
+  void cleanupAlertsWhenItIsStuckButNotWhileItCatchesUp() throws IOException {
+    String one =
+        """
+          - interval: 1m
+            input_series:
+              - {series: 'flotilla_%s{job="f"}', values: '%s'}
+            promql_expr_test:
+              - expr: count by (task) (ALERTS{alertname="FlotillaCleanupBehind"})
+                eval_time: 7h
+                exp_samples: [%s]
+        """;
+    String task = "{labels: '{task=\"%s\"}', value: 1}";
+    evaluate(
+        one.formatted("retention_failed_partitions", "1x500", task.formatted("retention"))
+            + one.formatted("compaction_backlog_bytes", "0+1e8x500", task.formatted("compaction"))
+            + one.formatted("compaction_backlog_bytes", "9e10-1e8x500", "")
+            + one.formatted("compaction_backlog_bytes", "0x300 9e10x200", "")
+            + one.formatted("backup_maintenance_lag_seconds", "9e4x500", task.formatted("segments"))
+            + one.formatted("backup_uncollected_seconds", "9e4x500", "")
+            + one.formatted("backup_uncollected_seconds", "3e5x500", task.formatted("bucket")));
+  }
+
+  @Test
   void aFaultOfANodeAlertsButAnOperatorsMarkDoesNot() throws IOException {
     String one =
         """

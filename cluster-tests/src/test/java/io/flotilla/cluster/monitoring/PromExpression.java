@@ -31,6 +31,8 @@ final class PromExpression {
           "rate",
           "increase",
           "deriv",
+          "delta",
+          "label_replace",
           "predict_linear",
           "histogram_quantile",
           "max_over_time",

@@ -139,7 +139,7 @@ class ShippedMonitoringTest {
             .filter(line -> line.startsWith("## "))
             .map(line -> line.substring(3))
             .toList();
-    assertThat(Shipped.rules()).hasSize(22);
+    assertThat(Shipped.rules()).hasSize(23);
     assertThat(Shipped.rules()).extracting(rule -> rule.get("alert").asText()).isEqualTo(headings);
     for (JsonNode rule : Shipped.rules()) {
       String name = rule.get("alert").asText();
@@ -155,7 +155,7 @@ class ShippedMonitoringTest {
   @Test
   void theRunbookHasAnAnswerUnderEachHeading() throws IOException {
     String[] parts = Files.readString(DOCS.resolve("operating/alerts.md")).split("\n## ", -1);
-    assertThat(parts).hasSize(23);
+    assertThat(parts).hasSize(24);
     for (int i = 1; i < parts.length; i++) {
       assertThat(parts[i]).contains("**Means**:", "**Look at**:", "**Do**:");
     }

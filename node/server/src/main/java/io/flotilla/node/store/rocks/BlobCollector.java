@@ -1,11 +1,14 @@
 package io.flotilla.node.store.rocks;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import io.flotilla.node.model.Time;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -86,6 +89,11 @@ final class BlobCollector {
   private final int filesMax;
   private final long flushBytes;
   private final BooleanSupplier closed;
+
+  /** Files that could not be read. They wait, so that the others get their turn. */
+  private final Cache<Long, Boolean> unreadable =
+      CacheBuilder.newBuilder().expireAfterWrite(Duration.ofMinutes(10)).build();
+
   private boolean ended; // whether the last step ran to completion
   // The state when the last step started. If it is unchanged, another step is useless.
   private long garbageThen;
@@ -184,7 +192,8 @@ final class BlobCollector {
       database.compactRange(table, null, null, compaction);
       ended = true;
     }
-    return BlobFile.parse(database.getProperty(table, BlobFile.PROPERTY)).stream();
+    return BlobFile.parse(database.getProperty(table, BlobFile.PROPERTY)).stream()
+        .filter(file -> unreadable.getIfPresent(file.number()) == null);
   }
 
   /** Rewrites the first files whose live rows fit in the room; at least one. False if none. */
@@ -246,11 +255,11 @@ final class BlobCollector {
       this.policy = policy;
     }
 
-    void addAll(BlobFile file) throws RocksDBException, IOException {
+    void addAll(BlobFile file) throws RocksDBException {
       try (BlobFile.Reader reader = file.open(directory)) {
         while (reader.hasNext() && !closed.getAsBoolean()) {
           BlobFile.Row row = reader.next();
-          if (Arrays.equals(database.get(table, row.key), row.value)) {
+          if (isLive(row)) {
             add(row.key, row.value.length);
           }
           if (bytes >= flushBytes) {
@@ -259,6 +268,18 @@ final class BlobCollector {
         }
       } catch (NoSuchFileException e) {
         LOG.debug("blob file was already deleted", e);
+      } catch (IOException e) {
+        unreadable.put(file.number(), true);
+        garbageThen = 0; // The next step tries the other files.
+        LOG.error("a file cannot be read, so its space is not reclaimed file={}", file.name(), e);
+      }
+    }
+
+    private boolean isLive(BlobFile.Row row) throws IOException {
+      try {
+        return Arrays.equals(database.get(table, row.key), row.value);
+      } catch (RocksDBException e) {
+        throw new IOException(e);
       }
     }
 

@@ -1,7 +1,6 @@
 package io.flotilla.node.store.rocks;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
 
 /**
  * A RocksDB blob file, which holds values, with RocksDB's statistics for it. The Java API exposes
@@ -33,6 +33,10 @@ record BlobFile(long number, long bytes, long garbage) {
   private static final int HEADER_BYTES = 30;
   private static final int FOOTER_BYTES = 32;
   private static final int ROW_HEADER_BYTES = 32;
+  private static final int ROW_CHECKSUM_AT = 24;
+
+  /** RocksDB rotates a checksum and adds this, see its util/crc32c.h. */
+  private static final int CHECKSUM_MASK = 0xa282ead8;
 
   /** A row as it was when the file was written. */
   static final class Row {
@@ -93,19 +97,21 @@ record BlobFile(long number, long bytes, long garbage) {
       return position < end;
     }
 
-    Row next() {
-      try {
-        ByteBuffer header = read(position, ROW_HEADER_BYTES);
-        int key = Math.toIntExact(header.getLong());
-        int value = Math.toIntExact(header.getLong());
-        ByteBuffer row = read(position + ROW_HEADER_BYTES, Math.addExact(key, value));
-        position += ROW_HEADER_BYTES + row.capacity();
-        Row next = new Row(key, value);
-        row.get(next.key).get(next.value);
-        return next;
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
+    Row next() throws IOException {
+      ByteBuffer header = read(position, ROW_HEADER_BYTES);
+      CRC32C crc = new CRC32C();
+      crc.update(header.slice(0, ROW_CHECKSUM_AT));
+      if (header.getInt(ROW_CHECKSUM_AT)
+          != Integer.rotateRight((int) crc.getValue(), 15) + CHECKSUM_MASK) {
+        throw new IOException("the row at byte " + position + " fails its checksum");
       }
+      int key = Math.toIntExact(header.getLong());
+      int value = Math.toIntExact(header.getLong());
+      ByteBuffer row = read(position + ROW_HEADER_BYTES, Math.addExact(key, value));
+      position += ROW_HEADER_BYTES + row.capacity();
+      Row next = new Row(key, value);
+      row.get(next.key).get(next.value);
+      return next;
     }
 
     private ByteBuffer read(long from, int bytes) throws IOException {

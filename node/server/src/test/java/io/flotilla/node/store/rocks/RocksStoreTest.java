@@ -13,8 +13,11 @@ import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import java.io.File;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -22,6 +25,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -143,6 +147,33 @@ class RocksStoreTest extends StoreContractTest {
     for (int i = 0; i < 4_000; i++) {
       assertThat(store.get(Table.EVENTS, Keys.of(1, i))).isEqualTo(wanted.get(i));
     }
+  }
+
+  @Test
+  void aFileWithDamageAmongItsDeletedRowsHoldsUpNoOther() throws IOException {
+    byte[] value = new byte[100_000];
+    IntStream.range(0, 20).forEach(i -> put(i, value));
+    store.flush();
+    try (Stream<Path> files = Files.walk(directory);
+        FileChannel first =
+            FileChannel.open(
+                files.filter(one -> one.toString().endsWith(".blob")).findAny().orElseThrow(),
+                StandardOpenOption.WRITE)) {
+      first.write(ByteBuffer.wrap(new byte[] {-1, -1, -1, -1, -1}), 30); // A row's length.
+    }
+    IntStream.range(20, 320).forEach(i -> put(i, value));
+    store.flush();
+
+    try (WriteBatch batch = store.newBatch()) {
+      IntStream.range(0, 320)
+          .filter(i -> i < 19 || i % 10 != 9)
+          .forEach(i -> batch.delete(Table.EVENTS, Keys.of(1, i)));
+      store.commit(batch);
+    }
+    store.reclaim(Table.EVENTS, Keys.of(1), Keys.of(2), 28_000_000);
+
+    await().atMost(Duration.ofSeconds(30)).until(() -> bytesOnDisk() < 10_000_000);
+    assertThat(store.get(Table.EVENTS, Keys.of(1, 19))).isEqualTo(value);
   }
 
   @Test

@@ -20,7 +20,9 @@ public record CompactionPlan(long upTo, boolean due) {
 
   static CompactionPlan of(
       View view, KeyPrefix place, PartitionState state, CompactionRules rules, long nowMs) {
-    boolean unfinished = isUnfinished(view, place, state, nowMs);
+    boolean unfinished = // A change of leader has interrupted it.
+        state.getCompaction().getSupersededEvents() > 0
+            || state.getCompaction().getUndatedTombstoneOffset() > 0;
     long indexed = Math.max(state.getCompaction().getIndexedOffset(), state.getLogStartOffset());
     boolean worth =
         indexed < state.getNextOffset()
@@ -29,7 +31,9 @@ public record CompactionPlan(long upTo, boolean due) {
         worth || unfinished
             ? oldEnough(view, place, state, indexed, nowMs - rules.lagMinMs())
             : indexed;
-    return new CompactionPlan(upTo, (worth && upTo > indexed) || unfinished);
+    // An expiry reads no new events. Their tombstones would start another round, and so on.
+    return new CompactionPlan(
+        upTo, upTo > indexed || unfinished || hasExpiredTombstone(view, place, state, nowMs));
   }
 
   /** The offset after the last batch that was appended at or before the given time. */
@@ -86,15 +90,12 @@ public record CompactionPlan(long upTo, boolean due) {
     }
   }
 
-  /** Whether a leader change interrupted a compaction, or a tombstone has expired. */
-  private static boolean isUnfinished(
+  private static boolean hasExpiredTombstone(
       View view, KeyPrefix place, PartitionState state, long nowMs) {
     byte[] from = Keys.of(place.number());
     byte[] to = Keys.of(place.number(), Math.max(0, nowMs) + 1);
     try (View.Cursor expired = view.scan(Table.TOMBSTONES, from, to)) {
-      return state.getCompaction().getSupersededEvents() > 0
-          || state.getCompaction().getUndatedTombstoneOffset() > 0
-          || (expired.next() && Compaction.mayExpire(state, expired.key()));
+      return expired.next() && Compaction.mayExpire(state, expired.key());
     }
   }
 }

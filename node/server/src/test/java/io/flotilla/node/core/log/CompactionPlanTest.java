@@ -47,4 +47,15 @@ class CompactionPlanTest extends CompactedLog {
     assertThat(plan(rules, 1_000 + GRACE_MS - 1).due()).isFalse();
     assertThat(plan(rules, 1_000 + GRACE_MS).due()).isTrue();
   }
+
+  @Test
+  void anExpiredTombstoneDoesNotStartTheCompactionOfNewEvents() {
+    at(1_000, "a=1", "a", "b=1");
+    nowMs = 1_000;
+    compact(3);
+    at(1_000, "b=2");
+
+    assertThat(plan(new CompactionRules(0, -1, 100, GRACE_MS), 1_000 + GRACE_MS))
+        .isEqualTo(new CompactionPlan(3, true));
+  }
 }

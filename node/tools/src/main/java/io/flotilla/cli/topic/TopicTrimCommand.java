@@ -13,6 +13,7 @@ import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.Admin;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.PartitionDescription;
 import io.flotilla.client.PartitionTrim;
 import io.flotilla.client.StartPosition;
@@ -118,7 +119,7 @@ final class TopicTrimCommand extends ClusterAction<List<TopicTrimCommand.Row>> {
         sure.ask(terminal, () -> client.admin().describeTopic(name).topicId());
         requireStillBefore(plan, client.admin());
       }
-      plan = plan.stream().map(row -> trim(client.admin(), row)).toList();
+      plan = trim(client.admin(), plan, terminal);
     }
     Table<Row> table =
         new Table<Row>()
@@ -203,19 +204,36 @@ final class TopicTrimCommand extends ClusterAction<List<TopicTrimCommand.Row>> {
     }
   }
 
-  private Row trim(Admin admin, Row row) {
-    PartitionTrim trim = admin.trimPartition(name, row.partition(), row.logStart(), backup.skip);
-    return new Row(
-        row.partition(),
-        row.logStartBefore(),
-        trim.logStart(),
-        row.events(),
-        true,
-        trim.restorableAt(),
-        trim.restorableUntil());
+  /** The first trim backs the whole topic up, so the others need not wait for the backup. */
+  private List<Row> trim(Admin admin, List<Row> plan, Terminal terminal) {
+    List<Row> done = new ArrayList<>();
+    Instant restorableAt = null;
+    try {
+      for (Row row : plan) {
+        boolean skip = backup.skip || restorableAt != null;
+        PartitionTrim trim = admin.trimPartition(name, row.partition(), row.logStart(), skip);
+        restorableAt = restorableAt == null ? trim.restorableAt() : restorableAt;
+        done.add(
+            new Row(
+                row.partition(),
+                row.logStartBefore(),
+                trim.logStart(),
+                row.events(),
+                true,
+                restorableAt,
+                trim.restorableUntil()));
+      }
+    } catch (FlotillaClientException failure) {
+      if (!done.isEmpty()) {
+        terminal.note(
+            "Trimmed before the error: partitions " + done.stream().map(Row::partition).toList());
+        noteHowToUndo(done, terminal);
+      }
+      throw failure;
+    }
+    return done;
   }
 
-  /** The time of the first trim counts, because later points lack that partition's events. */
   private void noteHowToUndo(List<Row> trimmed, Terminal terminal) {
     for (Row row : trimmed) {
       if (row.events() > 0 && row.restorableUntil() != null) {

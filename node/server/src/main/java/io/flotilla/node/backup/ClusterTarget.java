@@ -231,8 +231,7 @@ record ClusterTarget(BackupNode node, BackupPeers peers) implements RestoreTarge
 
   @Override
   public void damaged(BackupFolder folder, DamagedObject object) {
-    if (image().backsUp(node.clusterId())
-        && folder.url("").equals(node.folder(image().backup()).url(""))) {
+    if (folder.isWrittenBy(node.clusterId(), image())) {
       peers.reportDamage(object);
     }
   }

@@ -124,6 +124,7 @@ class FeatureLevelTest {
                     "Compact.date_tombstones_last",
                     "PartitionCommand.begin_backup",
                     "PartitionCommand.add_segment",
+                    "PartitionCommand.further_segments",
                     "PartitionCommand.end_backup",
                     "PartitionCommand.evict",
                     "PartitionCommand.schedule",

@@ -7,6 +7,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.flotilla.node.bucket.Bucket;
+import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.BackupMarker;
 import io.flotilla.proto.state.v1.Catalog;
@@ -19,11 +20,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -75,6 +78,13 @@ public record BackupFolder(Bucket bucket, String clusterId) {
   /** An object's URL, for messages. */
   public String url(String name) {
     return bucket.url() + "/" + path(name);
+  }
+
+  /** Whether the running backup of a cluster writes here. */
+  public boolean isWrittenBy(String cluster, MetadataImage image) {
+    return image.backsUp(cluster)
+        && clusterId.equals(cluster)
+        && bucket.url().equals(image.backup().getUrl());
   }
 
   /** Creates the folder and its marker. The caller must know that it is mounted. */
@@ -308,6 +318,37 @@ public record BackupFolder(Bucket bucket, String clusterId) {
     }
     missing.addAll(wanted);
     return missing;
+  }
+
+  /**
+   * Visits the objects in some subfolders. One listing covers many small ones. It begins again only
+   * to skip more than a page of other objects.
+   */
+  public void listSubfolders(
+      String folder, Set<String> subfolders, Consumer<Bucket.Listed> visitor) {
+    TreeSet<String> left = new TreeSet<>(subfolders);
+    AtomicInteger others = new AtomicInteger(PAGE_OBJECTS);
+    while (!left.isEmpty() && others.getAndSet(0) >= PAGE_OBJECTS) {
+      String first = left.first();
+      list(
+          folder,
+          first.substring(0, first.length() - 1),
+          one -> {
+            String parent = one.name().substring(0, one.name().lastIndexOf('/') + 1);
+            while (!left.isEmpty()
+                && left.first().compareTo(one.name()) < 0
+                && !one.name().startsWith(left.first())) {
+              left.pollFirst();
+            }
+            if (left.contains(parent)) {
+              others.set(0);
+              visitor.accept(one);
+            } else if (!left.contains(first)) {
+              others.incrementAndGet();
+            }
+            return !left.isEmpty() && others.get() < PAGE_OBJECTS;
+          });
+    }
   }
 
   private void requireFormat(int format) {

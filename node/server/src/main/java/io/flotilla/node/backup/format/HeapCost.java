@@ -64,6 +64,7 @@ final class HeapCost {
     return switch (field.getType()) {
       case BYTES -> STRING_BYTES; // It shares the object's bytes.
       case STRING -> STRING_BYTES + 2L * length;
+      case INT32, UINT32 -> field.isPackable() ? 6L * length : UNKNOWN_FIELD_BYTES; // Arrays grow.
       default -> field.isPackable() ? (long) Long.BYTES * length : UNKNOWN_FIELD_BYTES;
     };
   }

@@ -234,8 +234,11 @@ public final class PointChoice {
     if (found.isEmpty()) {
       return new FlotillaException(
           ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND,
-          "the backup has no topic \"%s\"%s: see flotilla backup list"
-              .formatted(name, timed ? " at that time" : ""));
+          "the backup has no topic \"%s\"%s: see flotilla backup list%s"
+              .formatted(
+                  name,
+                  timed ? " at that time" : "",
+                  timed ? "" : ". If thousands of topics were deleted after it, use --at"));
     }
     return FlotillaException.invalid(
         "several topics had the name \"%s\". Choose one with --id or --at: %s"

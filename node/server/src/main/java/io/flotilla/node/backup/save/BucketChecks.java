@@ -18,7 +18,6 @@ import io.flotilla.node.store.Snapshot;
 import io.flotilla.proto.internal.v1.GroupSaved;
 import io.flotilla.proto.internal.v1.RoundStep;
 import io.flotilla.proto.state.v1.BackupState;
-import io.flotilla.proto.state.v1.Cycle;
 import io.flotilla.proto.state.v1.Manifest;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -30,7 +29,7 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -258,32 +257,28 @@ public final class BucketChecks {
     }
   }
 
-  /**
-   * Looks for all segments, in one listing of each cycle that has any. Reads those that were lost
-   * last, which may be there but damaged.
-   */
+  /** Looks for all segments. Reads those that were lost last, which may be there but damaged. */
   public void lookForAll() {
     long beganNanos = context.time().nanos();
     ToLongFunction<Lost> hash = one -> GroupCollector.hash(one.name(raftGroup)) + one.bytes();
     LongStream.Builder hashes = LongStream.builder();
-    Set<Cycle> cycles = new LinkedHashSet<>();
+    Set<String> cycles = new HashSet<>();
     eachSegment(
         one -> {
           hashes.add(hash.applyAsLong(one));
-          cycles.add(one.segment().getCycle());
+          cycles.add(ObjectNames.cycle(raftGroup, one.segment().getCycle()));
         });
     long[] wanted = hashes.build().sorted().toArray();
     BitSet unseen = new BitSet();
     unseen.set(0, wanted.length);
-    Predicate<Bucket.Listed> see =
+    Consumer<Bucket.Listed> see =
         one -> {
           int at = Arrays.binarySearch(wanted, GroupCollector.hash(one.name()) + one.bytes());
           if (at >= 0) {
             unseen.clear(at);
           }
-          return !unseen.isEmpty();
         };
-    cycles.forEach(cycle -> context.folder().list(ObjectNames.cycle(raftGroup, cycle), see));
+    context.folder().listSubfolders(ObjectNames.group(raftGroup), cycles, see);
     String loss = log.image().backup().getLoss();
     if (!unseen.isEmpty() || !loss.isEmpty()) {
       eachSegment(

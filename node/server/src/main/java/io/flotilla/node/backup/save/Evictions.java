@@ -114,17 +114,20 @@ public final class Evictions {
     for (PartitionId id : ids) {
       TopicInfo topic = image.topic(id.topicId());
       if (topic != null && topic.evicts() && chosen.test(topic) && due.size() < STEP_SEGMENTS) {
-        addDue(id, topic.settings(), safeEnd.applyAsLong(id), due);
+        addDue(id, localLimits(topic.settings()), safeEnd.applyAsLong(id), due);
       }
     }
     return due;
   }
 
-  private void addDue(PartitionId id, StoredTopicSettings settings, long safeEnd, List<Due> due) {
-    RetentionLimits limits =
-        new RetentionLimits(
-            settings.hasLocalMs() ? settings.getLocalMs() : RetentionLimits.UNLIMITED,
-            settings.hasLocalBytes() ? settings.getLocalBytes() : RetentionLimits.UNLIMITED);
+  /** What a tiered topic keeps on the disks. */
+  static RetentionLimits localLimits(StoredTopicSettings settings) {
+    return new RetentionLimits(
+        settings.hasLocalMs() ? settings.getLocalMs() : RetentionLimits.UNLIMITED,
+        settings.hasLocalBytes() ? settings.getLocalBytes() : RetentionLimits.UNLIMITED);
+  }
+
+  private void addDue(PartitionId id, RetentionLimits limits, long safeEnd, List<Due> due) {
     try (Snapshot snapshot = log.snapshot()) {
       LogReader reader = new LogReader(snapshot, id);
       BackupProgress progress = reader.state().getBackup();

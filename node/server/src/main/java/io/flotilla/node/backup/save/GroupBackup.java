@@ -182,8 +182,7 @@ public final class GroupBackup {
     publishedEnds.keySet().retainAll(present);
     for (PartitionId id : ids) {
       PartitionBackup one =
-          partitions.computeIfAbsent(
-              id, any -> new PartitionBackup(id, log, writer, context.uploads()));
+          partitions.computeIfAbsent(id, any -> new PartitionBackup(id, log, writer, context));
       one.publishedEnd = publishedEnds.getOrDefault(id, 0L);
     }
     return new ArrayList<>(partitions.values());

@@ -10,10 +10,12 @@ import io.flotilla.node.core.log.Histories;
 import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.OffsetRows;
+import io.flotilla.node.core.log.RetentionLimits;
 import io.flotilla.node.core.log.SavedWork;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.model.Time;
 import io.flotilla.node.store.Snapshot;
 import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.ImportBatches;
@@ -53,6 +55,7 @@ final class PartitionBackup {
   private final ManifestWriter manifests;
   private final SaveLimits limits;
   private final Uploads uploads;
+  private final Time time;
 
   /** Whether the cycle has begun in the partition's log. */
   boolean begun;
@@ -83,12 +86,13 @@ final class PartitionBackup {
   private long replacedBelow;
   private long addedFrom;
 
-  PartitionBackup(PartitionId id, LeaderLog log, ManifestWriter manifests, Uploads uploads) {
+  PartitionBackup(PartitionId id, LeaderLog log, ManifestWriter manifests, SaveContext context) {
     this.id = id;
     this.log = log;
     this.manifests = manifests;
-    this.limits = uploads.limits();
-    this.uploads = uploads;
+    this.limits = context.limits();
+    this.uploads = context.uploads();
+    this.time = context.time();
   }
 
   /** Reads from one snapshot. Fails if another leader has begun a cycle, or the rows are gone. */
@@ -250,7 +254,7 @@ final class PartitionBackup {
   }
 
   /** A segment, and the state of the log from which it was read. */
-  record Read(SegmentFile file, PartitionState state) {}
+  private record Read(SegmentFile file, PartitionState state) {}
 
   /** Starts to upload the next segment. */
   void addSegment(SegmentWriter segments) {
@@ -261,7 +265,8 @@ final class PartitionBackup {
             (reader, state) -> {
               long start = state.getLogStartOffset();
               Segment last = first && next > start ? reader.segments().at(next - 1) : null;
-              long from = last != null && mayExtend(last, state) ? last.getFirstOffset() : next;
+              long from =
+                  last != null && mayExtend(last, reader, state) ? last.getFirstOffset() : next;
               SegmentFile file = new SegmentFile(Math.max(from, start), limits.blockBytes());
               file.addFrom(reader, next, Long.MAX_VALUE);
               long repeated = file.bytes();
@@ -277,12 +282,27 @@ final class PartitionBackup {
     segmentsEnd = read.file().end();
   }
 
-  /** An eviction may come at any time, and the log would then reject the longer segment. */
-  private boolean mayExtend(Segment last, PartitionState state) {
-    return !evicts()
-        && last.getEndOffset() > state.getLocalStartOffset()
+  private boolean mayExtend(Segment last, LogReader reader, PartitionState state) {
+    return last.getEndOffset() > state.getLocalStartOffset()
         && last.getBytes() < uploads.segmentBytes() / 8
-        && last.getRemovedEvents() == state.getCompaction().getRemovedEvents();
+        && last.getRemovedEvents() == state.getCompaction().getRemovedEvents()
+        && !isEvictedSoon(last, reader);
+  }
+
+  /** If a segment is evicted during the upload of its replacement, the log rejects that. */
+  private boolean isEvictedSoon(Segment last, LogReader reader) {
+    TopicInfo topic = log.image().topic(id.topicId());
+    if (topic == null || !topic.evicts()) {
+      return false;
+    }
+    RetentionLimits local = Evictions.localLimits(topic.settings());
+    RetentionLimits tighter =
+        new RetentionLimits(
+            local.timeMs(),
+            local.bytes() < 0 ? local.bytes() : Math.max(0, local.bytes() - limits.segmentBytes()));
+    long soonMs = time.unixMs() + 2 * limits.uploadWait().toMillis();
+    List<Segment> due = reader.evictable(tighter, soonMs, SEGMENTS_A_PAGE);
+    return due.contains(last) || due.size() == SEGMENTS_A_PAGE;
   }
 
   /** The next manifest must list the segments below this offset again. */

@@ -68,7 +68,7 @@ final class Rewrites {
     return !unwanted.isEmpty();
   }
 
-  /** Uploads one segment at most. Returns whether there is more to do. */
+  /** Makes one replacement at most. Returns whether there is more to do. */
   boolean step(Map<PartitionId, PartitionBackup> partitions, SegmentWriter segments) {
     if (unwanted.isEmpty()) {
       unwanted.addAll(lost.all());
@@ -232,27 +232,56 @@ final class Rewrites {
    */
   private boolean replaceTowards(
       Segment target, PartitionBackup partition, SegmentWriter segments) {
-    PartitionBackup.Read read =
+    Replacement read =
         partition.read(
-            (reader, state) -> {
-              SegmentFile file = replacement(reader, state, target, partition.publishedEnd);
-              return new PartitionBackup.Read(file, state);
-            });
-    long end = read.file().end();
-    if (end <= read.file().describe().getFirstOffset()) {
+            (reader, state) -> replacement(reader, state, target, partition.publishedEnd));
+    SegmentFile file = read.first();
+    long end = read.end();
+    if (end <= file.describe().getFirstOffset()) {
       return false;
     }
     if (!failing) { // Otherwise an outage of the bucket would stop compaction, and fill the disks.
-      log.holdCompaction(partition.id, end < target.getEndOffset());
+      log.holdCompaction(partition.id, file.end() < target.getEndOffset());
+    }
+    List<Segment> uploaded = new ArrayList<>();
+    while (true) {
+      Segment last = segments.upload(partition.id, file, read.state());
+      failing = false;
+      uploaded.add(last);
+      if (last.getEndOffset() >= end) {
+        break;
+      }
+      log.holdCompaction(partition.id, true);
+      file = partition.read((reader, state) -> following(last, end, reader, state));
+      if (file == null) {
+        return true;
+      }
     }
     partition.replacing(end);
-    segments.add(partition.id, read.file(), read.state());
-    segments.finish();
-    failing = false;
+    segments.replace(partition.id, uploaded);
     return true;
   }
 
-  private SegmentFile replacement(
+  /** Null if the log has changed since the last segment was read. The next step starts again. */
+  private @Nullable SegmentFile following(
+      Segment last, long end, LogReader reader, PartitionState state) {
+    if (isStale(last, state) || EvictedPart.localStart(state) > last.getEndOffset()) {
+      return null;
+    }
+    SegmentFile file = new SegmentFile(last.getEndOffset(), context.limits().blockBytes());
+    file.addFrom(reader, end, context.limits().segmentBytes());
+    return file;
+  }
+
+  /**
+   * Compaction can make batches many times larger: they list their offsets, and may compress worse.
+   * So a replacement may need several segments.
+   *
+   * @param end the end of the last segment that is replaced
+   */
+  private record Replacement(SegmentFile first, long end, PartitionState state) {}
+
+  private Replacement replacement(
       LogReader reader, PartitionState state, Segment target, long publishedEnd) {
     long start = state.getLogStartOffset();
     boolean stale = isStale(target, state);
@@ -270,13 +299,15 @@ final class Rewrites {
             });
     long from = old.isEmpty() ? start : Math.max(start, old.get(0).getFirstOffset());
     SegmentFile file = new SegmentFile(from, context.limits().blockBytes());
+    long end = from;
     for (Segment one : old) {
       if (file.bytes() >= context.uploads().segmentBytes() / 2
           || (stale && one.getEndOffset() > publishedEnd)) {
         break;
       }
-      file.addFrom(reader, one.getEndOffset(), Long.MAX_VALUE);
+      end = one.getEndOffset();
+      file.addFrom(reader, end, context.limits().segmentBytes());
     }
-    return file;
+    return new Replacement(file, end, state);
   }
 }

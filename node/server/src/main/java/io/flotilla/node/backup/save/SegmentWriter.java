@@ -64,15 +64,31 @@ final class SegmentWriter {
     }
   }
 
+  /** Uploads a segment, and waits for that. */
+  Segment upload(PartitionId partition, SegmentFile file, PartitionState state) {
+    Segment segment = describe(file, state);
+    String name = ObjectNames.segment(raftGroup, partition, segment);
+    context.uploads().put(context.folder(), name, file.content());
+    return segment;
+  }
+
+  /** Commits consecutive segments that are uploaded, in place of those with the same offsets. */
+  void replace(PartitionId partition, List<Segment> segments) {
+    List<Segment> further = segments.subList(1, segments.size());
+    commit.accept(
+        List.of(
+            command(partition, segments.get(0)).toBuilder()
+                .addAllFurtherSegments(further)
+                .build()));
+  }
+
   /** Replaces an evicted segment. That is the only copy, so its replacement is read back first. */
   void replaceEvicted(PartitionId partition, SegmentFile file, PartitionState state) {
-    Segment segment = describe(file, state);
+    Segment segment = upload(partition, file, state);
     Uploads uploads = context.uploads();
-    uploads.put(
-        context.folder(), ObjectNames.segment(raftGroup, partition, segment), file.content());
     uploads.awaitRead(
         uploads.readBack(context.folder(), raftGroup, partition, segment), context.folder());
-    commit.accept(List.of(command(partition, segment)));
+    replace(partition, List.of(segment));
   }
 
   private Segment describe(SegmentFile file, PartitionState state) {

@@ -152,9 +152,7 @@ record BackupSources(
 
   /** Whether this cluster writes to a folder now. */
   boolean isRunning(BackupFolder folder) {
-    return image.get().backsUp(ownId.get())
-        && folder.clusterId().equals(ownId.get())
-        && folder.bucket().url().equals(image.get().backup().getUrl());
+    return folder.isWrittenBy(ownId.get(), image.get());
   }
 
   ListBackupsResponse list(ListBackupsRequest request) {

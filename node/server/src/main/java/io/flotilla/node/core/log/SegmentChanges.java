@@ -14,6 +14,7 @@ import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.Segment;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -50,7 +51,9 @@ final class SegmentChanges {
   /** Returns the reason for a rejection, or UNSPECIFIED. */
   ErrorReason apply(PartitionCommand command) {
     if (command.hasAddSegment()) {
-      return add(command.getAddSegment());
+      List<Segment> added = new ArrayList<>(command.getFurtherSegmentsList());
+      added.add(0, command.getAddSegment());
+      return add(added);
     }
     if (command.hasEvict()) {
       return evict(command.getEvict());
@@ -121,12 +124,15 @@ final class SegmentChanges {
     return ERROR_REASON_UNSPECIFIED;
   }
 
-  private ErrorReason add(Segment segment) {
+  /** Adds consecutive segments that were read with no compaction in between. */
+  private ErrorReason add(List<Segment> added) {
+    long end = added.get(added.size() - 1).getEndOffset();
+    Segment segment = added.get(0).toBuilder().setEndOffset(end).build(); // Their whole range.
     if (!progress.hasCycle() || !progress.getCycle().equals(segment.getCycle())) {
       return ERROR_REASON_NO_BACKUP;
     }
     long first = segment.getFirstOffset();
-    long end = segment.getEndOffset();
+
     long start = log.getLogStartOffset();
     if (first < 0 || first >= end || end > log.getNextOffset()) {
       return ERROR_REASON_INVALID_ARGUMENT;
@@ -142,7 +148,9 @@ final class SegmentChanges {
     }
     if (first < log.getLocalStartOffset()) {
       Segment old = replaced.get(0);
-      if (old.getEndOffset() != end || old.getEvictedBytes() != segment.getEvictedBytes()) {
+      if (added.size() > 1
+          || old.getEndOffset() != end
+          || old.getEvictedBytes() != segment.getEvictedBytes()) {
         return ERROR_REASON_INVALID_ARGUMENT;
       }
       new LogPrefix(place, log, batch).removeIndex(old.getFirstOffset(), first);
@@ -150,9 +158,9 @@ final class SegmentChanges {
       return ERROR_REASON_INVALID_ARGUMENT;
     }
     replaced.forEach(this::remove);
-    batch.put(Table.HISTORIES, SegmentRows.key(place, first), segment.toByteArray());
+    added.stream().filter(one -> one.getEndOffset() > start).forEach(this::put);
     progress.setSavedOffset(Math.max(progress.getSavedOffset(), end));
-    progress.setSegmentBytes(progress.getSegmentBytes() + segment.getBytes());
+
     return ERROR_REASON_UNSPECIFIED;
   }
 
@@ -190,6 +198,12 @@ final class SegmentChanges {
           }
           return gone;
         });
+  }
+
+  private void put(Segment segment) {
+    batch.put(
+        Table.HISTORIES, SegmentRows.key(place, segment.getFirstOffset()), segment.toByteArray());
+    progress.setSegmentBytes(progress.getSegmentBytes() + segment.getBytes());
   }
 
   private void remove(Segment old) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.batch.BatchCodec;
+import io.flotilla.node.backup.format.SegmentFile;
 import io.flotilla.node.backup.save.GroupBackup;
 import io.flotilla.node.backup.save.SaveLimits;
 import io.flotilla.node.core.log.Machine;
@@ -22,7 +23,10 @@ import io.flotilla.proto.state.v1.Segment;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** One Raft group's backup, when the bucket is slow or down, and when there is much to do. */
@@ -35,7 +39,7 @@ class OverloadedBackupTest {
       new Source(
           world, cluster, new SaveLimits(SEGMENT_BYTES, 8, Duration.ofHours(1), Duration.ZERO));
   private final PartitionId id;
-  private final GroupBackup backup;
+  private GroupBackup backup;
   private PointGroup newest = PointGroup.getDefaultInstance();
 
   OverloadedBackupTest() {
@@ -231,5 +235,74 @@ class OverloadedBackupTest {
 
   private List<String> segmentNames() {
     return world.objects.names().stream().filter(name -> name.contains("/s-")).toList();
+  }
+
+  @Test
+  void batchesThatCompactionHasInflatedAreSplitIntoSeveralSegments() {
+    List<Event> events =
+        new ArrayList<>(
+            Collections.nCopies(2_000, Event.newBuilder().setTimestampUnixMs(1).build()));
+    events.set(0, events.get(0).toBuilder().setKey(ByteString.copyFromUtf8("k")).build());
+    var batch = Machine.anonymous(BatchCodec.encode(events, Compression.COMPRESSION_ZSTD));
+    for (int i = 0; i < 20; i++) {
+      cluster.apply(id, PartitionCommand.newBuilder().setAppend(batch));
+    }
+    round();
+    round();
+    assertThat(segments(id)).hasSize(1);
+    while (cluster.reader(id).state().getCompaction().getRemovedEvents() < 19) {
+      cluster.compact(id, end());
+    }
+
+    backup.lost().add(id, segments(id).get(0));
+    backup.maintain();
+
+    assertThat(segments(id))
+        .hasSizeGreaterThan(3)
+        .allMatch(one -> one.getBytes() < 2 * SEGMENT_BYTES)
+        .flatMap(one -> SegmentFile.read(world.folder(), cluster.groupOf(id), id, one))
+        .isEqualTo(Comparison.batches(cluster.reader(id)));
+  }
+
+  @Test
+  void oneListingFindsTheSegmentsOfManyCycles() {
+    for (int day = 0; day < 20; day++) {
+      append(day, day + 1);
+      round();
+      world.nowMs += Duration.ofDays(1).toMillis();
+    }
+    AtomicInteger requests = new AtomicInteger();
+    world.meanwhile = requests::incrementAndGet;
+
+    backup.checks().lookForAll();
+
+    assertThat(requests).hasValueBetween(1, 4);
+    assertThat(round().getLostSegmentsList()).isEmpty();
+  }
+
+  @Test
+  void aQuietTieredPartitionDoesNotGetASegmentForEachCycle() {
+    CreateTopic.Builder topic = CreateTopic.newBuilder().setName("tiered").setPartitions(1);
+    topic.getSettingsBuilder().setLocalMs(Duration.ofDays(30).toMillis());
+    cluster.create(topic);
+    PartitionId tiered =
+        cluster.partitions().stream().filter(one -> !one.equals(id)).findAny().orElseThrow();
+    backup = source.leader(cluster.groupOf(tiered), source.backup().getRun()).backup;
+    var batch =
+        BatchCodec.encode(
+            List.of(Event.newBuilder().setTimestampUnixMs(1).build()),
+            Compression.COMPRESSION_NONE);
+
+    for (int day = 0; day < 5; day++) {
+      cluster.apply(tiered, PartitionCommand.newBuilder().setAppend(Machine.anonymous(batch)));
+      round();
+      world.nowMs += Duration.ofDays(1).toMillis();
+    }
+
+    assertThat(segments(tiered)).extracting(Segment::getEndOffset).containsExactly(5L);
+  }
+
+  private List<Segment> segments(PartitionId partition) {
+    return cluster.reader(partition).segments().within(0, Long.MAX_VALUE, 1_000);
   }
 }

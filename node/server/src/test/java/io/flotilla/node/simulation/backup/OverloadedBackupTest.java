@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.batch.BatchCodec;
+import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.backup.format.SegmentFile;
 import io.flotilla.node.backup.save.GroupBackup;
 import io.flotilla.node.backup.save.SaveLimits;
@@ -278,6 +279,27 @@ class OverloadedBackupTest {
 
     assertThat(requests).hasValueBetween(1, 4);
     assertThat(round().getLostSegmentsList()).isEmpty();
+  }
+
+  @Test
+  void aLostSegmentIsFoundBehindPagesOfOtherObjects() {
+    for (int day = 0; day < 4; day++) {
+      append(day, day + 1);
+      round();
+      world.nowMs += Duration.ofDays(1).toMillis();
+    }
+    List<String> names =
+        segments(id).stream()
+            .map(one -> ObjectNames.segment(cluster.groupOf(id), id, one))
+            .toList();
+    for (int i = 0; i < 1_500; i++) {
+      world.folder().put(names.get(0).replace("/s-", "0/" + i), ByteString.EMPTY);
+    }
+    world.folder().delete(List.of(names.get(2)));
+
+    backup.checks().lookForAll();
+
+    assertThat(round().getLostSegmentsList()).singleElement().asString().contains(names.get(2));
   }
 
   @Test

@@ -3,6 +3,8 @@ package io.flotilla.nodes.backup;
 import static io.flotilla.nodes.backup.BackedCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.bucket.Bucket;
 import io.flotilla.node.bucket.Buckets;
 import io.flotilla.node.bucket.S3Server;
@@ -15,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -59,6 +62,17 @@ class S3BackupTest {
 
       cluster.run(0, "topic restore orders");
       assertThat(cluster.values("orders")).containsExactly("0=a", "1=b");
+      assertAListingCrossesFolders(new BackupFolder(buckets.open(URL), "other"));
+    }
+  }
+
+  /** SeaweedFS has real folders, so it matters where a listing begins. */
+  private static void assertAListingCrossesFolders(BackupFolder folder) {
+    List.of("g/1/a", "g/2/a", "g/3/a").forEach(name -> folder.put(name, ByteString.EMPTY));
+    for (Set<String> wanted : List.of(Set.of("g/1/", "g/3/"), Set.of("g/0/", "g/1/", "g/3/"))) {
+      List<String> found = new ArrayList<>();
+      folder.listSubfolders("g/", wanted, one -> found.add(one.name()));
+      assertThat(found).containsExactly("g/1/a", "g/3/a");
     }
   }
 

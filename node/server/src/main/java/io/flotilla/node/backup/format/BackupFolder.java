@@ -330,9 +330,10 @@ public record BackupFolder(Bucket bucket, String clusterId) {
     AtomicInteger others = new AtomicInteger(PAGE_OBJECTS);
     while (!left.isEmpty() && others.getAndSet(0) >= PAGE_OBJECTS) {
       String first = left.first();
+      // Inside it, before all objects. After its own name, SeaweedFS would skip the subfolder.
       list(
           folder,
-          first.substring(0, first.length() - 1),
+          first + "-",
           one -> {
             String parent = one.name().substring(0, one.name().lastIndexOf('/') + 1);
             while (!left.isEmpty()

@@ -11,9 +11,10 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.AbstractStub;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -57,7 +58,11 @@ public final class UnaryCalls {
       Function<Channel, S> stub, Function<S, T> request, Repeat repeat, Duration timeout) {
     long deadline = Deadlines.deadline(timeout);
     long connected = Deadlines.deadline(connectTimeout);
-    Map<Address, ServerAttempt> attempts = new LinkedHashMap<>();
+    // Which server is tried first depends on other calls, so errors list them in the given order.
+    List<Address> given = servers.all();
+    Map<Address, ServerAttempt> attempts =
+        new TreeMap<>(
+            Comparator.<Address>comparingInt(given::indexOf).thenComparing(Address::toString));
     int failures = 0;
     CallError before = null;
     while (true) {

@@ -235,10 +235,13 @@ public final class GroupBackup {
    */
   private Set<PartitionBackup> paused(List<PartitionBackup> all, RoundStep step) {
     Set<Integer> awaited = Set.copyOf(step.getCheckedTopicIdsList());
-    pauses = !pauses && !awaited.isEmpty();
-    return all.stream()
-        .filter(one -> pauses && one.lag() != null && !awaited.contains(one.id.topicId()))
-        .collect(Collectors.toSet());
+    boolean may = !pauses && !awaited.isEmpty();
+    Set<PartitionBackup> paused =
+        all.stream()
+            .filter(one -> may && one.lag() != null && !awaited.contains(one.id.topicId()))
+            .collect(Collectors.toSet());
+    pauses = !paused.isEmpty();
+    return paused;
   }
 
   /** Commits an entry in any case, so that the cut has all that was acknowledged. */
@@ -371,8 +374,9 @@ public final class GroupBackup {
             error == ErrorReason.ERROR_REASON_OFFSET_NOT_AVAILABLE
                 ? "the first upload waits for the compaction of " + name
                 : name
-                    + " has rejected a command of the backup. If this persists, run flotilla"
-                    + " backup stop, and then flotilla backup start");
+                    + " has changed during the upload; the next round tries again. If"
+                    + " this lasts for minutes, run flotilla backup stop,"
+                    + " and then flotilla backup start");
       }
     }
     manifests = writer;

@@ -66,6 +66,9 @@ final class PartitionBackup {
   /** When it last got a segment, counted by its group; 0 = not in this cycle. */
   long turn;
 
+  /** The replacement of segments that is partly uploaded. */
+  Rewrites.@Nullable Replacement replacement;
+
   // The state at the start of step 2. The round backs up all events below its end.
   private PartitionState cut = PartitionState.getDefaultInstance();
   // The log's appended bytes when segments last had all of it; -1 = not in this cycle.

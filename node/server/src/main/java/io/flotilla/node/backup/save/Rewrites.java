@@ -2,6 +2,7 @@ package io.flotilla.node.backup.save;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.common.collect.Iterables;
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.SegmentFile;
 import io.flotilla.node.core.log.EvictedPart;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,8 +52,6 @@ final class Rewrites {
 
   private long checkedNanos;
   private long retryNanos;
-  private long sortedNanos;
-  private boolean failing;
 
   Rewrites(SaveContext context, long raftGroup, LeaderLog log, LostSegments lost) {
     this.raftGroup = raftGroup;
@@ -60,7 +60,6 @@ final class Rewrites {
     this.lost = lost;
     this.checkedNanos = context.time().nanos();
     this.retryNanos = checkedNanos;
-    this.sortedNanos = checkedNanos;
   }
 
   /** Any thread may call it. */
@@ -68,19 +67,19 @@ final class Rewrites {
     return !unwanted.isEmpty();
   }
 
-  /** Makes one replacement at most. Returns whether there is more to do. */
+  /** Uploads one segment at most, since rounds wait meanwhile. Returns whether there is more. */
   boolean step(Map<PartitionId, PartitionBackup> partitions, SegmentWriter segments) {
-    if (unwanted.isEmpty()) {
-      unwanted.addAll(lost.all());
-      check(partitions);
-    }
-    // Repairs go first, also those that had to wait.
-    if (lost.grown.getAndSet(false) || elapsedMs(sortedNanos) >= CHECK_MS_MAX) {
-      sortedNanos = context.time().nanos();
+    long keepMs = log.image().backup().getKeepMs();
+    boolean due =
+        elapsedMs(checkedNanos) >= Math.min(CHECK_MS_MAX, SaveLimits.periodMs(keepMs) / 4);
+    if (lost.grown.getAndSet(false) || due || unwanted.isEmpty()) {
       List<LostSegments.Lost> routine = List.copyOf(unwanted);
       unwanted.clear();
-      unwanted.addAll(lost.all());
+      unwanted.addAll(lost.all()); // Repairs go first, also those that had to wait.
       unwanted.addAll(routine);
+      if (due) {
+        check(partitions, routine, keepMs);
+      }
     }
     long beganNanos = context.time().nanos();
     if (unwanted.isEmpty() || beganNanos - retryNanos < 0) {
@@ -90,7 +89,7 @@ final class Rewrites {
     try {
       return replace(next, partitions.get(next.partition()), segments);
     } catch (FlotillaException why) { // It goes last, so that it holds up no other.
-      failing = true;
+
       lost.moveLast(next.segment());
       unwanted.remove(next);
       unwanted.add(next);
@@ -125,17 +124,16 @@ final class Rewrites {
     return TimeUnit.NANOSECONDS.toMillis(context.time().nanos() - sinceNanos);
   }
 
-  private void check(Map<PartitionId, PartitionBackup> partitions) {
-    long keepMs = log.image().backup().getKeepMs();
+  private void check(
+      Map<PartitionId, PartitionBackup> partitions, List<LostSegments.Lost> queued, long keepMs) {
     long periodMs = SaveLimits.periodMs(keepMs);
-    if (elapsedMs(checkedNanos) < Math.min(CHECK_MS_MAX, periodMs / 4)) {
-      return;
-    }
+    Set<PartitionId> busy =
+        queued.stream().map(LostSegments.Lost::partition).collect(Collectors.toSet());
     checkedNanos = context.time().nanos();
     scannedNanos.keySet().retainAll(partitions.keySet());
     for (PartitionBackup one : partitions.values()) {
       // Otherwise values could leave the backup before it has those that replace them.
-      if (one.publishedEnd > 0 && one.lag() == null) {
+      if (one.publishedEnd > 0 && one.lag() == null && !busy.contains(one.id)) {
         Long scanned = scannedNanos.get(one.id);
         boolean scan = scanned == null || elapsedMs(scanned) >= periodMs / 4;
         scannedNanos.put(one.id, scanned == null || scan ? checkedNanos : scanned);
@@ -232,56 +230,62 @@ final class Rewrites {
    */
   private boolean replaceTowards(
       Segment target, PartitionBackup partition, SegmentWriter segments) {
-    Replacement read =
-        partition.read(
-            (reader, state) -> replacement(reader, state, target, partition.publishedEnd));
-    SegmentFile file = read.first();
-    long end = read.end();
-    if (end <= file.describe().getFirstOffset()) {
+    Piece piece = partition.read((reader, state) -> nextPiece(reader, state, target, partition));
+    if (piece == null) {
       return false;
     }
-    if (!failing) { // Otherwise an outage of the bucket would stop compaction, and fill the disks.
-      log.holdCompaction(partition.id, file.end() < target.getEndOffset());
+    Replacement whole = piece.of();
+    whole.uploaded().add(segments.upload(partition.id, piece.file(), piece.state()));
+    boolean complete = piece.file().end() >= whole.end();
+    // Only progress pauses compaction. Otherwise an outage of the bucket would fill the disks.
+    log.holdCompaction(partition.id, !complete || whole.end() < target.getEndOffset());
+    partition.replacement = complete ? null : whole;
+    if (complete) {
+      partition.replacing(whole.end());
+      segments.replace(partition.id, whole.uploaded());
     }
-    List<Segment> uploaded = new ArrayList<>();
-    while (true) {
-      Segment last = segments.upload(partition.id, file, read.state());
-      failing = false;
-      uploaded.add(last);
-      if (last.getEndOffset() >= end) {
-        break;
-      }
-      log.holdCompaction(partition.id, true);
-      file = partition.read((reader, state) -> following(last, end, reader, state));
-      if (file == null) {
-        return true;
-      }
-    }
-    partition.replacing(end);
-    segments.replace(partition.id, uploaded);
     return true;
-  }
-
-  /** Null if the log has changed since the last segment was read. The next step starts again. */
-  private @Nullable SegmentFile following(
-      Segment last, long end, LogReader reader, PartitionState state) {
-    if (isStale(last, state) || EvictedPart.localStart(state) > last.getEndOffset()) {
-      return null;
-    }
-    SegmentFile file = new SegmentFile(last.getEndOffset(), context.limits().blockBytes());
-    file.addFrom(reader, end, context.limits().segmentBytes());
-    return file;
   }
 
   /**
    * Compaction can make batches many times larger: they list their offsets, and may compress worse.
-   * So a replacement may need several segments.
+   * So a replacement may need several segments. They are committed together.
    *
-   * @param end the end of the last segment that is replaced
+   * @param last the last segment that is replaced
    */
-  private record Replacement(SegmentFile first, long end, PartitionState state) {}
+  record Replacement(Segment last, List<Segment> uploaded) {
+    long end() {
+      return last.getEndOffset();
+    }
 
-  private Replacement replacement(
+    /** Where its next segment begins; -1 if the log has changed, so that it must begin again. */
+    long next(LogReader reader, PartitionState state) {
+      Segment first = uploaded.get(0);
+      long next = Iterables.getLast(uploaded).getEndOffset();
+      boolean valid =
+          !isStale(first, state)
+              && state.getLocalStartOffset() <= first.getFirstOffset()
+              && state.getLogStartOffset() <= next
+              && last.equals(reader.segments().at(end() - 1));
+      return valid ? next : -1;
+    }
+  }
+
+  private record Piece(SegmentFile file, Replacement of, PartitionState state) {}
+
+  private @Nullable Piece nextPiece(
+      LogReader reader, PartitionState state, Segment target, PartitionBackup partition) {
+    Replacement begun = partition.replacement;
+    long next = begun == null ? -1 : begun.next(reader, state);
+    if (begun == null || next < 0) {
+      return firstPiece(reader, state, target, partition.publishedEnd);
+    }
+    SegmentFile file = new SegmentFile(next, context.limits().blockBytes());
+    file.addFrom(reader, begun.end(), context.limits().segmentBytes());
+    return new Piece(file, begun, state);
+  }
+
+  private @Nullable Piece firstPiece(
       LogReader reader, PartitionState state, Segment target, long publishedEnd) {
     long start = state.getLogStartOffset();
     boolean stale = isStale(target, state);
@@ -299,15 +303,15 @@ final class Rewrites {
             });
     long from = old.isEmpty() ? start : Math.max(start, old.get(0).getFirstOffset());
     SegmentFile file = new SegmentFile(from, context.limits().blockBytes());
-    long end = from;
+    Segment last = null;
     for (Segment one : old) {
       if (file.bytes() >= context.uploads().segmentBytes() / 2
           || (stale && one.getEndOffset() > publishedEnd)) {
         break;
       }
-      end = one.getEndOffset();
-      file.addFrom(reader, end, context.limits().segmentBytes());
+      last = one;
+      file.addFrom(reader, one.getEndOffset(), context.limits().segmentBytes());
     }
-    return new Replacement(file, end, state);
+    return last == null ? null : new Piece(file, new Replacement(last, new ArrayList<>()), state);
   }
 }

@@ -255,8 +255,19 @@ class OverloadedBackupTest {
       cluster.compact(id, end());
     }
 
+    int objects = segmentNames().size();
     backup.lost().add(id, segments(id).get(0));
-    backup.maintain();
+    for (int step = 1; segments(id).size() == 1; step++) {
+      backup.maintain();
+      assertThat(segmentNames()).as("one upload in each step").hasSize(objects + step);
+      assertThat(round().getMessage()).isEmpty();
+      if (step == 2) {
+        world.outageUntilMs = Long.MAX_VALUE;
+        assertThatThrownBy(backup::maintain).hasMessageContaining("does not answer");
+        world.outageUntilMs = 0;
+      }
+    }
+    assertThat(segmentNames()).as("none was uploaded twice").hasSize(objects + segments(id).size());
 
     assertThat(segments(id))
         .hasSizeGreaterThan(3)

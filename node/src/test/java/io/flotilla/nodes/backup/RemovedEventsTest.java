@@ -9,15 +9,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.node.bucket.FaultyBucket;
+import io.flotilla.proto.state.v1.ClosedTopics;
 import io.flotilla.proto.types.v1.Event;
+import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.Cleanup;
+import io.flotilla.proto.v1.ClusterServiceGrpc;
+import io.flotilla.proto.v1.DeleteTopicRequest;
+import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.flotilla.proto.v1.PromoteClusterRequest;
+import io.flotilla.proto.v1.RestoreTopicRequest;
 import io.flotilla.proto.v1.StartBackupRequest;
 import io.flotilla.proto.v1.TopicSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -115,6 +122,40 @@ class RemovedEventsTest {
       source.now();
       standby.backup().promoteCluster(PromoteClusterRequest.getDefaultInstance());
       assertThat(standby.values("prices")).containsExactly("0=old", "1=new", "2=");
+    }
+  }
+
+  @Test
+  void aNewLeaderOpensATopicWhoseDeletionHasEndedWithTheOldOne() throws Exception {
+    Path url = Files.createDirectory(dir.resolve("bucket"));
+    try (FaultyBucket bucket = FaultyBucket.at(url);
+        BackedCluster source = new BackedCluster(3, dir.resolve("source"))) {
+      source.create("orders");
+      source.start(url, WEEK);
+      source.now();
+      bucket.hang(FaultyBucket.PUTS);
+      source.publish("orders", "a");
+      int leader =
+          ClusterServiceGrpc.newBlockingStub(source.channel())
+              .describeCluster(DescribeClusterRequest.getDefaultInstance())
+              .getMetadataLeader();
+      var deletion =
+          AdminServiceGrpc.newFutureStub(source.nodes.channel(leader))
+              .deleteTopic(DeleteTopicRequest.newBuilder().setTopic("orders").build());
+      Callable<List<ClosedTopics>> closed =
+          () -> source.nodes.router(leader % 3 + 1).image().backup().getClosedList();
+      long expiryMs = eventually(closed, some -> !some.isEmpty()).get(0).getUntilUnixMs();
+
+      source.nodes.stop(leader);
+
+      eventually(closed, List::isEmpty);
+      assertThat(System.currentTimeMillis()).isLessThan(expiryMs);
+      assertThat(deletion).failsWithin(BackedCluster.PATIENCE);
+      bucket.heal();
+      source.publish("orders", "b");
+      source.delete("orders");
+      source.restore(RestoreTopicRequest.newBuilder().setTopic("orders"));
+      assertThat(source.values("orders")).containsExactly("0=a", "1=b");
     }
   }
 }

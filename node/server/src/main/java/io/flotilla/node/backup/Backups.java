@@ -127,9 +127,7 @@ public final class Backups implements AutoCloseable {
     } else if (now != null && !settings(backup).equals(settings(seen))) {
       now.wakeCollector();
     }
-    if (leadership != null) { // Also in a copy with a new id, whose backup does not run.
-      closings.reopenExpired();
-    }
+    closings.reopenAbandoned(leadership); // Also in a copy with a new id, which has no backup.
     if (leadership != null && backup.getLossUnixMs() > seen.getLossUnixMs() && seen.getRun() != 0) {
       LOG.warn(
           "the backup has lost an object: {}", backup.getLoss().lines().findFirst().orElse(""));

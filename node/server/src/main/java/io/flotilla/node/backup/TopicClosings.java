@@ -7,18 +7,30 @@ import io.flotilla.proto.state.v1.ClosedTopics;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.task.CommonPool;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Closes topics while they are backed up for their deletion. Otherwise events that are acknowledged
  * meanwhile could not be restored. Runs on the metadata leader. Thread-safe; non-blocking.
  */
-record TopicClosings(BackupNode node) {
+final class TopicClosings {
 
   /** After its backup, the caller has this long to delete a topic. */
   private static final Duration DELETING_MAX = Duration.ofSeconds(15);
+
+  private final BackupNode node;
+  private BackupNode.@Nullable Leadership seen;
+
+  /** The closings of earlier leaders. Their rounds have ended with them. */
+  private List<ClosedTopics> inherited = List.of();
+
+  TopicClosings(BackupNode node) {
+    this.node = node;
+  }
 
   /** Backs topics up. If that fails, they are open again. */
   CompletableFuture<?> save(
@@ -46,11 +58,21 @@ record TopicClosings(BackupNode node) {
   }
 
   /** Opens topics whose deletion has not followed. The next call repeats a change that fails. */
-  void reopenExpired() {
+  synchronized void reopenAbandoned(BackupNode.@Nullable Leadership leadership) {
+    if (leadership == null) {
+      return;
+    }
+    List<ClosedTopics> closed = node.image().backup().getClosedList();
+    inherited = leadership.equals(seen) ? inherited : closed;
+    seen = leadership;
     long nowMs = node.time().unixMs();
     long aheadMs = 5 * DELETING_MAX.toMillis(); // More than that comes from a wrong clock.
-    node.image().backup().getClosedList().stream()
-        .filter(some -> some.getUntilUnixMs() < nowMs || some.getUntilUnixMs() > nowMs + aheadMs)
+    closed.stream()
+        .filter(
+            some ->
+                inherited.contains(some)
+                    || some.getUntilUnixMs() < nowMs
+                    || some.getUntilUnixMs() > nowMs + aheadMs)
         .findFirst()
         .ifPresent(
             some -> {

@@ -251,7 +251,7 @@ public final class PointChoice {
                             "id "
                                 + one.getTopicId()
                                 + (one.getLastPoint().isEmpty()
-                                    ? " (not deleted)"
+                                    ? " (in the newest point)"
                                     : " (deleted after "
                                         + PointName.of(one.getLastPoint()).time()
                                         + ")"))

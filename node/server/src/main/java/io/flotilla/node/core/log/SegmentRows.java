@@ -35,7 +35,9 @@ public record SegmentRows(View view, KeyPrefix place) {
 
   /** Visits the segments that end after an offset, in order, while the visitor returns true. */
   public void visit(long from, Predicate<Segment> visitor) {
-    Segment first = at(from);
+    // A backward seek that finds nothing passes all range deletions before it: those of deleted
+    // topics, for each empty partition.
+    Segment first = from == 0 ? null : at(from);
     byte[] start = key(place, first == null ? from : first.getFirstOffset());
     try (View.Cursor rows = view.scan(Table.HISTORIES, start, place.to())) {
       boolean more = true;

@@ -96,6 +96,7 @@ class RestoreTest {
 
     assertThat(source.values("orders")).containsExactly("0=a", "1=b", "2=c");
     assertThat(source.committed("billing", "orders")).isEqualTo(2);
+    source.run(0, "topic alter orders --set retention.bytes=1GiB"); // The old time stays paused.
     assertThat(source.topic("orders").getSettings().getRetentionPaused()).isTrue();
     rejected(
         ERROR_REASON_TOPIC_EXISTS,

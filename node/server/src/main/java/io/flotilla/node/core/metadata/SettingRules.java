@@ -187,7 +187,7 @@ public final class SettingRules {
       }
       after.clearField(field);
     }
-    if (change.getSet().hasRetentionMs() || change.getSet().hasRetentionBytes()) {
+    if (change.getSet().hasRetentionMs()) { // The old time could empty a restored topic.
       after.clearRetentionPaused();
     }
     after.mergeFrom(change.getSet());

@@ -192,6 +192,7 @@ groups:
           and sum by (job) (delta(flotilla_compaction_backlog_bytes[6h])) >= 0, "task", "compaction", "", "")
           or label_replace(max by (job) (flotilla_backup_maintenance_lag_seconds) > 86400, "task", "segments", "", "")
           or label_replace(max by (job) (flotilla_backup_uncollected_seconds) > 3 * 86400, "task", "bucket", "", "")
+          or label_replace(max by (job) (flotilla_store_garbage_bytes > 2 * flotilla_disk_free_bytes), "task", "store", "", "")
         for: 1h
         labels: {severity: warn}
         annotations:

@@ -137,8 +137,12 @@ class AlertRulesTest {
                 exp_samples: [%s]
         """;
     String task = "{labels: '{task=\"%s\"}', value: 1}";
+    String free = "\n      - {series: 'flotilla_disk_free_bytes{job=\"f\"}', values: '1e9x500'}";
+    String withDisk = one.replace("input_series:", "input_series:" + free);
     evaluate(
         one.formatted("retention_failed_partitions", "1x500", task.formatted("retention"))
+            + withDisk.formatted("store_garbage_bytes", "3e9x500", task.formatted("store"))
+            + withDisk.formatted("store_garbage_bytes", "1e9x500", "")
             + one.formatted("compaction_backlog_bytes", "0+1e8x500", task.formatted("compaction"))
             + one.formatted("compaction_backlog_bytes", "9e10-1e8x500", "")
             + one.formatted("compaction_backlog_bytes", "0x300 9e10x200", "")

@@ -93,12 +93,12 @@ record SimulatedStore(long bytes) {
         FlushOptions flush = new FlushOptions()) {
       long writes = batches() / BATCHES_PER_WRITE;
       for (long n = 0; n < writes; n++) {
-        long place =
+        long prefix =
             KeyPrefix.first(new PartitionId(topicId, (int) (n % partitions))).next().number();
         long first = n / partitions * BATCHES_PER_WRITE;
         try (WriteBatch rows = new WriteBatch()) {
           for (long batch = first; batch < first + BATCHES_PER_WRITE; batch++) {
-            byte[] key = Keys.of(place, batch * EVENTS_PER_BATCH);
+            byte[] key = Keys.of(prefix, batch * EVENTS_PER_BATCH);
             rows.put(tables.get("events"), key, new byte[1]);
             if (batch % BATCHES_PER_MARK == 0) {
               rows.put(tables.get("marks"), key, Keys.of(batch * BATCH_BYTES, batch));
@@ -106,7 +106,7 @@ record SimulatedStore(long bytes) {
             if (batch % BATCHES_PER_TIME_BLOCK == 0) {
               rows.put(
                   tables.get("times"),
-                  Keys.of(place, 1, batch / BATCHES_PER_TIME_BLOCK),
+                  Keys.of(prefix, 1, batch / BATCHES_PER_TIME_BLOCK),
                   Keys.of(batch));
             }
           }

@@ -47,8 +47,8 @@ public final class Broken {
   }
 
   /** The same command with the newest generation, so that it is not fenced. */
-  public static OffsetCommand ofNewest(OffsetCommand command, WriteBatch batch, KeyPrefix place) {
-    OffsetState known = OffsetRows.read(batch, place.partition(), command.getGroup());
+  public static OffsetCommand ofNewest(OffsetCommand command, WriteBatch batch, KeyPrefix prefix) {
+    OffsetState known = OffsetRows.read(batch, prefix.partition(), command.getGroup());
     return known != null && command.hasCommit() && known.getGeneration() > command.getGeneration()
         ? command.toBuilder().setGeneration(known.getGeneration()).build()
         : command;

@@ -113,8 +113,8 @@ final class Weaves {
     static void enter(
         @Advice.Argument(value = 0, readOnly = false) OffsetCommand command,
         @Advice.Argument(3) WriteBatch batch,
-        @Advice.FieldValue("place") KeyPrefix place) {
-      command = Broken.ofNewest(command, batch, place);
+        @Advice.FieldValue("prefix") KeyPrefix prefix) {
+      command = Broken.ofNewest(command, batch, prefix);
     }
   }
 

@@ -136,12 +136,12 @@ public final class CoordinatorSet implements AutoCloseable {
   public Function<KeyPrefix, StateMachine> opening(long raftGroup, Store store) {
     machines.values().removeIf(old -> old.raftGroup == raftGroup);
     rolesChanged();
-    return place -> {
-      int number = place.partition().partition();
+    return prefix -> {
+      int number = prefix.partition().partition();
       ConsumerGroupMachine machine =
           new ConsumerGroupMachine(
-              place.number(), store, names -> changed(number, names), queues.get(number)::measure);
-      machines.put(place.partition(), new Hosted(raftGroup, machine));
+              prefix.number(), store, names -> changed(number, names), queues.get(number)::measure);
+      machines.put(prefix.partition(), new Hosted(raftGroup, machine));
       return machine;
     };
   }

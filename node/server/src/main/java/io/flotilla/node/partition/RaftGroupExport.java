@@ -152,7 +152,7 @@ public final class RaftGroupExport {
     return plan.getPartitionsList().stream()
         .filter(one -> one.getFromOffset() < one.getEndOffset())
         .filter(one -> !postponed.contains(one.getPartitionId()))
-        .map(one -> range(Table.EVENTS, place(snapshot, one), one))
+        .map(one -> range(Table.EVENTS, prefix(snapshot, one), one))
         .toList();
   }
 
@@ -168,21 +168,21 @@ public final class RaftGroupExport {
                 CarriedPartitions.to(group),
                 Long.BYTES));
     for (PartitionPlan one : plan.getPartitionsList()) {
-      KeyPrefix place = place(snapshot, one);
-      KeyPrefix.TABLES.forEach(table -> ranges.add(range(table, place, one)));
+      KeyPrefix prefix = prefix(snapshot, one);
+      KeyPrefix.TABLES.forEach(table -> ranges.add(range(table, prefix, one)));
     }
     ranges.add(
         new Range(Table.RAFT, 0, LeaderTermRows.from(group), LeaderTermRows.to(group), Long.BYTES));
     return ranges;
   }
 
-  private static KeyPrefix place(Snapshot snapshot, PartitionPlan plan) {
+  private static KeyPrefix prefix(Snapshot snapshot, PartitionPlan plan) {
     return KeyPrefix.of(snapshot, PartitionId.of(plan.getPartitionId()));
   }
 
-  private static Range range(Table table, KeyPrefix place, PartitionPlan plan) {
-    byte[] from = table == Table.EVENTS ? place.eventKey(plan.getFromOffset()) : place.from();
-    byte[] to = table == Table.EVENTS ? place.eventKey(plan.getEndOffset()) : place.to();
+  private static Range range(Table table, KeyPrefix prefix, PartitionPlan plan) {
+    byte[] from = table == Table.EVENTS ? prefix.eventKey(plan.getFromOffset()) : prefix.from();
+    byte[] to = table == Table.EVENTS ? prefix.eventKey(plan.getEndOffset()) : prefix.to();
     return new Range(table, plan.getPartitionId(), from, to, Long.BYTES);
   }
 

@@ -13,48 +13,52 @@ public enum Table {
    */
   CARRIED,
   /**
-   * Partition id (8) → its place (8), if that is not the first one, and the place of its events
-   * (8), if that differs (core.log.KeyPrefix). And Raft group (8), partition id or 0 (8) → the
-   * progress of a rebuild (core.log.CopyRows).
+   * Partition id (8) → its key prefix (8), if that is not the first one, and the prefix of its
+   * events (8), if that differs (core.log.KeyPrefix). And Raft group (8), partition id or 0 (8) →
+   * the progress of a rebuild (core.log.CopyRows).
    */
   PLACES,
-  /** Place (8) → PartitionState. */
+  /** Key prefix (8) → PartitionState. */
   PARTITIONS,
-  /** Place (8), first offset (8) → BatchRow. */
+  /** Key prefix (8), first offset (8) → BatchRow. */
   EVENTS,
-  /** Place (8), level (8), block (8) → its largest timestamp (8) (core.log.TimeBlocks). */
+  /** Key prefix (8), level (8), block (8) → its largest timestamp (8) (core.log.TimeBlocks). */
   TIMES,
-  /** Place (8), first offset of a batch about every MiB (8) → LogMark. */
+  /** Key prefix (8), first offset of a batch about every MiB (8) → LogMark. */
   MARKS,
   /**
-   * Place (8) → HistoryList (core.log.Histories). And place (8), first offset (8) → Segment
-   * (core.log.SegmentRows): an older version could not open a store with another table.
+   * Key prefix (8) → HistoryList (core.log.Histories). And key prefix (8), first offset (8) →
+   * Segment (core.log.SegmentRows): an older version could not open a store with another table.
    */
   HISTORIES,
-  /** Place (8), producer id (8) → ProducerState. */
+  /** Key prefix (8), producer id (8) → ProducerState. */
   PRODUCERS,
   /**
-   * Place (8), owner (8) → UserProducers. And place (8) → the producer id (8) at which the sweep
-   * continues (core.log.Producers).
+   * Key prefix (8), owner (8) → UserProducers. And key prefix (8) → the producer id (8) at which
+   * the sweep continues (core.log.Producers).
    */
   PRODUCER_USERS,
-  /** Place (8), shortened event key → KeyState: its latest event, as far as it was compacted. */
+  /**
+   * Key prefix (8), shortened event key → KeyState: its latest event, as far as it was compacted.
+   */
   KEYS,
-  /** Place (8), first offset of a batch (8), first delta (8) → SupersededEvents, still in it. */
+  /**
+   * Key prefix (8), first offset of a batch (8), first delta (8) → SupersededEvents, still in it.
+   */
   SUPERSEDED,
   /**
-   * Place (8), when it may be deleted (8), offset of the tombstone (8) → its shortened key. The
-   * time is Long.MAX_VALUE until its retention begins.
+   * Key prefix (8), when it may be deleted (8), offset of the tombstone (8) → its shortened key.
+   * The time is Long.MAX_VALUE until its retention begins.
    */
   TOMBSTONES,
-  /** Place (8), consumer group's name → OffsetState: the group's committed offset. */
+  /** Key prefix (8), consumer group's name → OffsetState: the group's committed offset. */
   COMMITTED_OFFSETS,
-  /** Place (8), then a key from core.group.GroupKeys: consumer groups and members. */
+  /** Key prefix (8), then a key from core.group.GroupKeys: consumer groups and members. */
   GROUPS,
   /**
-   * Place (8), kind (1), then a key of that kind: work groups (core.log.WorkRows) and scheduled
-   * events (core.log.ScheduleRows). It is RocksDB's default column family, so version 0.1 can still
-   * open the store.
+   * Key prefix (8), kind (1), then a key of that kind: work groups (core.log.WorkRows) and
+   * scheduled events (core.log.ScheduleRows). It is RocksDB's default column family, so version 0.1
+   * can still open the store.
    */
   QUEUES,
   /** The metadata group's own keys. */

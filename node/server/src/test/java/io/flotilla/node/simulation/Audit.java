@@ -84,9 +84,9 @@ final class Audit {
 
   private void checkBytes(PartitionState state) {
     long bytes = 0;
-    KeyPrefix place = KeyPrefix.of(node.store(), ledger.id());
+    KeyPrefix prefix = KeyPrefix.of(node.store(), ledger.id());
     try (View.Cursor rows =
-        node.store().scan(Table.EVENTS, place.eventKey(0), place.eventKey(Long.MAX_VALUE))) {
+        node.store().scan(Table.EVENTS, prefix.eventKey(0), prefix.eventKey(Long.MAX_VALUE))) {
       while (rows.next()) {
         bytes += rows.value().length;
       }
@@ -101,10 +101,10 @@ final class Audit {
 
   /** The rows of expired producers may remain. No other may be missing. */
   private void checkProducers() {
-    KeyPrefix place = KeyPrefix.of(node.store(), ledger.id());
+    KeyPrefix prefix = KeyPrefix.of(node.store(), ledger.id());
     long nowMs = new LogReader(node.store(), ledger.id()).state().getLogTimeMs();
     long rows = 0;
-    try (View.Cursor producers = node.store().scan(Table.PRODUCERS, place.from(), place.to())) {
+    try (View.Cursor producers = node.store().scan(Table.PRODUCERS, prefix.from(), prefix.to())) {
       while (producers.next()) {
         long idleMs = nowMs - ProducerState.parseFrom(producers.value()).getLastAppendLogTimeMs();
         rows += idleMs < Duration.ofDays(1).toMillis() ? 1 : 0;
@@ -124,18 +124,18 @@ final class Audit {
   static void nothingElse(SimNode node) {
     try (View.Cursor rows = node.store().scan(Table.EVENTS, Keys.FIRST, Keys.last())) {
       while (rows.next()) {
-        KeyPrefix place = new KeyPrefix(Keys.number(rows.key(), 0));
+        KeyPrefix prefix = new KeyPrefix(Keys.number(rows.key(), 0));
         Invariant.O7.holds(
-            place.events() == KeyPrefix.of(node.store(), place.partition()).events(),
+            prefix.events() == KeyPrefix.of(node.store(), prefix.partition()).events(),
             "node %d has events of %s that nobody reads",
             node.id(),
-            place.partition());
+            prefix.partition());
       }
     }
     try (View.Cursor rows = node.store().scan(Table.PARTITIONS, Keys.FIRST, Keys.last())) {
       while (rows.next()) {
-        KeyPrefix place = new KeyPrefix(Keys.number(rows.key(), 0));
-        PartitionId id = place.partition();
+        KeyPrefix prefix = new KeyPrefix(Keys.number(rows.key(), 0));
+        PartitionId id = prefix.partition();
         Invariant.M2.holds(
             node.image().topicsById().containsKey(id.topicId())
                 || node.image().isHidden(id.topicId()),
@@ -143,8 +143,8 @@ final class Audit {
             node.id(),
             id);
         Invariant.O7.holds(
-            place.number() == KeyPrefix.of(node.store(), id).number(),
-            "node %d has rows of %s in a place that nobody reads",
+            prefix.number() == KeyPrefix.of(node.store(), id).number(),
+            "node %d has rows of %s under a key prefix that nobody reads",
             node.id(),
             id);
       }

@@ -110,9 +110,9 @@ final class Mutants {
   }
 
   private static int epoch(PartitionCommand command, View view) {
-    KeyPrefix place = KeyPrefix.of(view, PartitionId.of(command.getPartitionId()));
+    KeyPrefix prefix = KeyPrefix.of(view, PartitionId.of(command.getPartitionId()));
     byte[] row =
-        view.get(Table.PRODUCERS, Keys.of(place.number(), command.getAppend().getProducerId()));
+        view.get(Table.PRODUCERS, Keys.of(prefix.number(), command.getAppend().getProducerId()));
     try {
       return row == null ? 0 : ProducerState.parseFrom(row).getEpoch();
     } catch (InvalidProtocolBufferException e) {
@@ -201,8 +201,8 @@ final class Mutants {
       try {
         for (PartitionCommand one : RaftGroupCommand.parseFrom(command).getCommandsList()) {
           if (one.hasCompact()) {
-            KeyPrefix place = KeyPrefix.of(batch, PartitionId.of(one.getPartitionId()));
-            try (View.Cursor rows = batch.scanBackward(Table.EVENTS, place.from(), place.to())) {
+            KeyPrefix prefix = KeyPrefix.of(batch, PartitionId.of(one.getPartitionId()));
+            try (View.Cursor rows = batch.scanBackward(Table.EVENTS, prefix.from(), prefix.to())) {
               if (rows.next()) {
                 batch.delete(Table.EVENTS, rows.key());
               }

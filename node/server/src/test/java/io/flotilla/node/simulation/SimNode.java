@@ -156,9 +156,9 @@ final class SimNode {
         group,
         store(),
         replica,
-        place -> {
-          var machine = new ConsumerGroupMachine(place.number(), store(), names -> {});
-          coordinators.put(place.partition(), machine);
+        prefix -> {
+          var machine = new ConsumerGroupMachine(prefix.number(), store(), names -> {});
+          coordinators.put(prefix.partition(), machine);
           return machine;
         });
   }
@@ -222,9 +222,9 @@ final class SimNode {
     }
     long sum = disk.sum(replica.group);
     for (PartitionId partition : CarriedPartitions.by(replica.group, store())) {
-      KeyPrefix place = KeyPrefix.of(store(), partition);
-      long events = place.events() == place.number() ? 0 : disk.sum(place.events());
-      sum = RowSums.mix(sum, disk.sum(place.number()) + events);
+      KeyPrefix prefix = KeyPrefix.of(store(), partition);
+      long events = prefix.events() == prefix.number() ? 0 : disk.sum(prefix.events());
+      sum = RowSums.mix(sum, disk.sum(prefix.number()) + events);
     }
     return sum;
   }

@@ -134,9 +134,9 @@ final class PartitionBackup {
         addIfChanged(
             listedGroups,
             (view, after) -> {
-              long place = KeyPrefix.of(view, id).number();
+              long prefix = KeyPrefix.of(view, id).number();
               return ManifestEntry.newBuilder()
-                  .setGroups(SavedGroups.page(view, place, after, limits.pageBytes()));
+                  .setGroups(SavedGroups.page(view, prefix, after, limits.pageBytes()));
             });
     manifests.whenFinished(() -> listedGroups = now);
   }

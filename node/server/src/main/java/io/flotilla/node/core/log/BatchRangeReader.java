@@ -20,7 +20,7 @@ import java.util.function.LongUnaryOperator;
 final class BatchRangeReader {
 
   private final View view;
-  private final KeyPrefix place;
+  private final KeyPrefix prefix;
   private final int maxBytes;
   private final LongUnaryOperator mayLackBelow;
   private final List<StoredBatch> batches = new ArrayList<>();
@@ -36,9 +36,9 @@ final class BatchRangeReader {
    *     which gaps are legitimate, as after compaction; may throw
    */
   BatchRangeReader(
-      View view, KeyPrefix place, long from, int maxBytes, LongUnaryOperator mayLackBelow) {
+      View view, KeyPrefix prefix, long from, int maxBytes, LongUnaryOperator mayLackBelow) {
     this.view = view;
-    this.place = place;
+    this.prefix = prefix;
     this.next = from;
     this.maxBytes = maxBytes;
     this.mayLackBelow = mayLackBelow;
@@ -90,7 +90,8 @@ final class BatchRangeReader {
       return true;
     }
     if (batches.isEmpty()) {
-      throw FlotillaException.corrupt("no batch of " + place.partition() + " holds offset " + next);
+      throw FlotillaException.corrupt(
+          "no batch of " + prefix.partition() + " holds offset " + next);
     }
     return false;
   }
@@ -104,7 +105,7 @@ final class BatchRangeReader {
       if (rows.next()) {
         long offset = Keys.number(rows.key(), 1);
         byte[] row = rows.value();
-        if (BatchOffsets.next(BatchRows.checked(place.partition(), offset, row)) > next) {
+        if (BatchOffsets.next(BatchRows.checked(prefix.partition(), offset, row)) > next) {
           add(offset, row);
         }
       }
@@ -119,7 +120,7 @@ final class BatchRangeReader {
   private void add(long offset, byte[] row) {
     lastBytes = row.length;
     if (hasRoom()) {
-      StoredBatch batch = BatchRows.checked(place.partition(), offset, row);
+      StoredBatch batch = BatchRows.checked(prefix.partition(), offset, row);
       lastBytes += BatchCodec.savedBytes(batch.getBatch());
       if (hasRoom()) {
         batches.add(batch);
@@ -130,6 +131,6 @@ final class BatchRangeReader {
   }
 
   private byte[] key(long offset) {
-    return place.eventKey(offset);
+    return prefix.eventKey(offset);
   }
 }

@@ -38,18 +38,20 @@ final class CommittedOffsetTable {
 
   private static final int NAME_BYTES_MAX = 200;
 
-  private final KeyPrefix place;
+  private final KeyPrefix prefix;
   // Rows by owner. Never iterated: its order would differ between two processes.
   private final Map<Long, Integer> rowsOf = new HashMap<>();
   private int rows;
 
-  private CommittedOffsetTable(KeyPrefix place) {
-    this.place = place;
+  private CommittedOffsetTable(KeyPrefix prefix) {
+    this.prefix = prefix;
   }
 
-  static CommittedOffsetTable open(View view, KeyPrefix place) {
-    CommittedOffsetTable committedOffsets = new CommittedOffsetTable(place);
-    OffsetRows.all(view, place.partition()).values().forEach(row -> committedOffsets.count(row, 1));
+  static CommittedOffsetTable open(View view, KeyPrefix prefix) {
+    CommittedOffsetTable committedOffsets = new CommittedOffsetTable(prefix);
+    OffsetRows.all(view, prefix.partition())
+        .values()
+        .forEach(row -> committedOffsets.count(row, 1));
     return committedOffsets;
   }
 
@@ -64,7 +66,7 @@ final class CommittedOffsetTable {
     if (name.length < 1 || name.length > NAME_BYTES_MAX || command.getGeneration() < 0) {
       return refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, null);
     }
-    OffsetState stored = OffsetRows.read(batch, place, command.getGroup());
+    OffsetState stored = OffsetRows.read(batch, prefix, command.getGroup());
     OffsetState now =
         stored == null || stored.getGeneration() < command.getBornGeneration() ? null : stored;
     boolean changesWork = command.hasWork() || command.hasResolve();
@@ -99,14 +101,14 @@ final class CommittedOffsetTable {
 
   /** Replaces the rows of a range of names by restored ones. */
   ErrorReason replace(ImportOffsets command, long timeMs, long version, WriteBatch batch) {
-    byte[] from = OffsetRows.key(place, command.getAfterGroup() + "\0");
+    byte[] from = OffsetRows.key(prefix, command.getAfterGroup() + "\0");
     byte[] to =
         command.getLastGroup().isEmpty()
-            ? place.to()
-            : OffsetRows.key(place, command.getLastGroup() + "\0");
-    byte[] before = OffsetRows.key(place, command.getAfterGroup());
+            ? prefix.to()
+            : OffsetRows.key(prefix, command.getLastGroup() + "\0");
+    byte[] before = OffsetRows.key(prefix, command.getAfterGroup());
     for (SavedOffset saved : command.getOffsetsList()) {
-      byte[] key = OffsetRows.key(place, saved.getGroup());
+      byte[] key = OffsetRows.key(prefix, saved.getGroup());
       if (Arrays.compareUnsigned(key, before) <= 0
           || Arrays.compareUnsigned(key, to) >= 0
           || saved.getGroupBytes().size() > NAME_BYTES_MAX
@@ -117,7 +119,7 @@ final class CommittedOffsetTable {
     }
     try (View.Cursor old = batch.scan(Table.COMMITTED_OFFSETS, from, to)) {
       while (old.next()) {
-        OffsetState row = OffsetRows.parse(place.partition(), old.value());
+        OffsetState row = OffsetRows.parse(prefix.partition(), old.value());
         count(row, -1);
         clearWork(OffsetRows.group(old.key()), row, batch);
         batch.delete(Table.COMMITTED_OFFSETS, old.key());
@@ -128,7 +130,7 @@ final class CommittedOffsetTable {
           SavedWork.restored(saved.getState(), version).setCommittedUnixMs(timeMs).build();
       count(row, 1);
       batch.put(
-          Table.COMMITTED_OFFSETS, OffsetRows.key(place, saved.getGroup()), row.toByteArray());
+          Table.COMMITTED_OFFSETS, OffsetRows.key(prefix, saved.getGroup()), row.toByteArray());
     }
     return ErrorReason.ERROR_REASON_UNSPECIFIED;
   }
@@ -316,7 +318,7 @@ final class CommittedOffsetTable {
           : AppendOutcome.getDefaultInstance();
     }
     AppendOutcome.Builder outcome = AppendOutcome.newBuilder();
-    var changes = new WorkChanges(new WorkRows(batch, place, command.getGroup()), now, log, batch);
+    var changes = new WorkChanges(new WorkRows(batch, prefix, command.getGroup()), now, log, batch);
     try {
       if (command.hasWork()) {
         changes.apply(command.getWork());
@@ -337,7 +339,7 @@ final class CommittedOffsetTable {
     }
     OffsetState written = next.build();
     batch.put(
-        Table.COMMITTED_OFFSETS, OffsetRows.key(place, command.getGroup()), written.toByteArray());
+        Table.COMMITTED_OFFSETS, OffsetRows.key(prefix, command.getGroup()), written.toByteArray());
     return outcome.setCommittedOffset(written).build();
   }
 
@@ -351,14 +353,14 @@ final class CommittedOffsetTable {
     }
     count(stored, -1);
     clearWork(command.getGroup(), stored, batch);
-    batch.delete(Table.COMMITTED_OFFSETS, OffsetRows.key(place, command.getGroup()));
+    batch.delete(Table.COMMITTED_OFFSETS, OffsetRows.key(prefix, command.getGroup()));
     return AppendOutcome.getDefaultInstance();
   }
 
   private OffsetState put(OffsetCommand command, OffsetState state, WriteBatch batch) {
     String group = command.getGroup();
     OffsetState next = state.toBuilder().setOwner(command.getOwner()).build();
-    OffsetState before = OffsetRows.read(batch, place, group);
+    OffsetState before = OffsetRows.read(batch, prefix, group);
     if (!next.equals(before)) {
       count(next, 1);
       if (before != null) {
@@ -367,14 +369,14 @@ final class CommittedOffsetTable {
           clearWork(group, before, batch);
         }
       }
-      batch.put(Table.COMMITTED_OFFSETS, OffsetRows.key(place, group), next.toByteArray());
+      batch.put(Table.COMMITTED_OFFSETS, OffsetRows.key(prefix, group), next.toByteArray());
     }
     return next;
   }
 
   private void clearWork(String group, OffsetState row, WriteBatch batch) {
     if (row.getWork().getOpenEvents() > 0) {
-      new WorkRows(batch, place, group).clear(batch);
+      new WorkRows(batch, prefix, group).clear(batch);
     }
   }
 }

@@ -56,7 +56,7 @@ final class Compaction {
   private static final int TOMBSTONES_A_STEP = 1_000;
   private static final int KEYS_SWEPT_A_STEP = 2_000;
 
-  private final KeyPrefix place;
+  private final KeyPrefix prefix;
   private final PartitionState log;
   private final Compact command;
   private final WriteBatch batch;
@@ -69,21 +69,21 @@ final class Compaction {
   private long indexCost;
 
   Compaction(
-      KeyPrefix place,
+      KeyPrefix prefix,
       PartitionState log,
       Compact command,
       WriteBatch batch,
       ScanStart firstSuperseded,
       ScanStart firstTombstone) {
     this.firstTombstone = firstTombstone;
-    this.place = place;
+    this.prefix = prefix;
     this.log = log;
     this.command = command;
     this.batch = batch;
     this.logStartOffset = log.getLogStartOffset();
     this.state = log.getCompaction().toBuilder();
-    this.keys = new KeyRows(place, batch);
-    this.superseded = new SupersededRows(place, batch, state, LIMITS, firstSuperseded);
+    this.keys = new KeyRows(prefix, batch);
+    this.superseded = new SupersededRows(prefix, batch, state, LIMITS, firstSuperseded);
     this.bytesMax =
         Math.min(Math.max(command.getBytesMax(), command.getSmall() ? 1 : BYTES_MIN), BYTES_MAX);
   }
@@ -119,15 +119,16 @@ final class Compaction {
 
   private boolean index(long upTo) {
     long from = state.getIndexedOffset();
-    long firstKept = LogPrefix.firstKept(batch, place, logStartOffset);
+    long firstKept = LogPrefix.firstKept(batch, prefix, logStartOffset);
     if (from < firstKept) {
       from = firstKept;
       state.setIndexedBytes(log.getAppendedBytes() - log.getStoredBytes() - state.getFreedBytes());
     }
-    try (View.Cursor rows = batch.scan(Table.EVENTS, place.eventKey(from), place.eventKey(upTo))) {
+    try (View.Cursor rows =
+        batch.scan(Table.EVENTS, prefix.eventKey(from), prefix.eventKey(upTo))) {
       while (rows.next()) {
         byte[] row = rows.value();
-        StoredBatch stored = BatchRows.decode(place.partition(), row);
+        StoredBatch stored = BatchRows.decode(prefix.partition(), row);
         if (BatchOffsets.next(stored) > upTo) {
           return true;
         }
@@ -158,7 +159,7 @@ final class Compaction {
     if (!BatchCodec.crcMatches(stored.getBatch())) {
       // Only this replica's copy is corrupt. Continuing would make the replicas diverge.
       throw new IllegalStateException(
-          "the batch at " + stored.getBaseOffset() + " of " + place.partition() + " is corrupt");
+          "the batch at " + stored.getBaseOffset() + " of " + prefix.partition() + " is corrupt");
     }
     List<Event> events;
     try {
@@ -182,7 +183,7 @@ final class Compaction {
 
   private void addTombstone(long offset, byte[] key, boolean undated) {
     byte[] row =
-        Keys.of(place.number(), undated ? UNDATED : command.getTombstonesExpireUnixMs(), offset);
+        Keys.of(prefix.number(), undated ? UNDATED : command.getTombstonesExpireUnixMs(), offset);
     batch.put(Table.TOMBSTONES, row, key);
     firstTombstone.added(row);
     if (undated && state.getUndatedTombstoneOffset() == 0) {
@@ -194,9 +195,9 @@ final class Compaction {
     if (state.getUndatedTombstoneOffset() == 0) {
       return true;
     }
-    byte[] from = Keys.of(place.number(), UNDATED, state.getUndatedTombstoneOffset());
+    byte[] from = Keys.of(prefix.number(), UNDATED, state.getUndatedTombstoneOffset());
     Map<Long, byte[]> found = new TreeMap<>();
-    try (View.Cursor rows = batch.scan(Table.TOMBSTONES, from, place.to())) {
+    try (View.Cursor rows = batch.scan(Table.TOMBSTONES, from, prefix.to())) {
       while (found.size() < TOMBSTONES_A_STEP && rows.next()) {
         found.put(Keys.number(rows.key(), 2), rows.value());
       }
@@ -205,7 +206,7 @@ final class Compaction {
     }
     found.forEach(
         (offset, key) -> {
-          batch.delete(Table.TOMBSTONES, Keys.of(place.number(), UNDATED, offset));
+          batch.delete(Table.TOMBSTONES, Keys.of(prefix.number(), UNDATED, offset));
           addTombstone(offset, key, false);
         });
     return state.getUndatedTombstoneOffset() == 0;
@@ -223,7 +224,7 @@ final class Compaction {
 
   private boolean expireTombstones() {
     byte[] from = firstTombstone.key();
-    byte[] to = Keys.of(place.number(), command.getTimeUnixMs() + 1);
+    byte[] to = Keys.of(prefix.number(), command.getTimeUnixMs() + 1);
     int left = TOMBSTONES_A_STEP;
     try (View.Cursor rows = batch.scan(Table.TOMBSTONES, from, to)) {
       while (rows.next() && mayExpire(log, rows.key())) {

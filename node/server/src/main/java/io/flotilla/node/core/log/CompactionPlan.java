@@ -19,31 +19,31 @@ import io.flotilla.proto.types.v1.StoredBatch;
 public record CompactionPlan(long upTo, boolean due) {
 
   static CompactionPlan of(
-      View view, KeyPrefix place, PartitionState state, CompactionRules rules, long nowMs) {
+      View view, KeyPrefix prefix, PartitionState state, CompactionRules rules, long nowMs) {
     boolean unfinished = // A change of leader has interrupted it.
         state.getCompaction().getSupersededEvents() > 0
             || state.getCompaction().getUndatedTombstoneOffset() > 0;
     long indexed = Math.max(state.getCompaction().getIndexedOffset(), state.getLogStartOffset());
     boolean worth =
         indexed < state.getNextOffset()
-            && (isDirty(state, rules) || isLate(view, place, state, indexed, rules, nowMs));
+            && (isDirty(state, rules) || isLate(view, prefix, state, indexed, rules, nowMs));
     long upTo =
         worth || unfinished
-            ? oldEnough(view, place, state, indexed, nowMs - rules.lagMinMs())
+            ? oldEnough(view, prefix, state, indexed, nowMs - rules.lagMinMs())
             : indexed;
     // An expiry reads no new events. Their tombstones would start another round, and so on.
     return new CompactionPlan(
-        upTo, upTo > indexed || unfinished || hasExpiredTombstone(view, place, state, nowMs));
+        upTo, upTo > indexed || unfinished || hasExpiredTombstone(view, prefix, state, nowMs));
   }
 
   /** The offset after the last batch that was appended at or before the given time. */
-  static long oldEnough(View view, KeyPrefix place, PartitionState state, long from, long timeMs) {
-    long id = place.number();
+  static long oldEnough(View view, KeyPrefix prefix, PartitionState state, long from, long timeMs) {
+    long id = prefix.number();
     long end = state.getNextOffset();
     long upTo = from;
     try (View.Cursor marks = view.scan(Table.MARKS, Keys.of(id, from + 1), Keys.of(id, end))) {
       while (marks.next()) {
-        LogMark mark = LogMarks.parse(place, marks.value());
+        LogMark mark = LogMarks.parse(prefix, marks.value());
         long offset = Keys.number(marks.key(), 1);
         if (ArrivalTime.ofEvent(state, offset - 1, mark.getAppendTimeUnixMs()) > timeMs) {
           break;
@@ -51,9 +51,9 @@ public record CompactionPlan(long upTo, boolean due) {
         upTo = offset;
       }
     }
-    try (View.Cursor rows = view.scan(Table.EVENTS, place.eventKey(upTo), place.eventKey(end))) {
+    try (View.Cursor rows = view.scan(Table.EVENTS, prefix.eventKey(upTo), prefix.eventKey(end))) {
       while (rows.next()) {
-        StoredBatch batch = BatchRows.decode(place.partition(), rows.value());
+        StoredBatch batch = BatchRows.decode(prefix.partition(), rows.value());
         if (ArrivalTime.ofEvent(state, batch.getBaseOffset(), batch.getAppendTimeUnixMs())
             > timeMs) {
           break;
@@ -71,7 +71,7 @@ public record CompactionPlan(long upTo, boolean due) {
 
   private static boolean isLate(
       View view,
-      KeyPrefix place,
+      KeyPrefix prefix,
       PartitionState state,
       long indexed,
       CompactionRules rules,
@@ -80,20 +80,20 @@ public record CompactionPlan(long upTo, boolean due) {
       return false;
     }
     try (View.Cursor rows =
-        view.scan(Table.EVENTS, place.eventKey(indexed), place.eventKey(state.getNextOffset()))) {
+        view.scan(Table.EVENTS, prefix.eventKey(indexed), prefix.eventKey(state.getNextOffset()))) {
       if (!rows.next()) {
         return false;
       }
-      StoredBatch first = BatchRows.decode(place.partition(), rows.value());
+      StoredBatch first = BatchRows.decode(prefix.partition(), rows.value());
       return ArrivalTime.ofEvent(state, first.getBaseOffset(), first.getAppendTimeUnixMs())
           < nowMs - rules.lagMaxMs();
     }
   }
 
   private static boolean hasExpiredTombstone(
-      View view, KeyPrefix place, PartitionState state, long nowMs) {
-    byte[] from = Keys.of(place.number());
-    byte[] to = Keys.of(place.number(), Math.max(0, nowMs) + 1);
+      View view, KeyPrefix prefix, PartitionState state, long nowMs) {
+    byte[] from = Keys.of(prefix.number());
+    byte[] to = Keys.of(prefix.number(), Math.max(0, nowMs) + 1);
     try (View.Cursor expired = view.scan(Table.TOMBSTONES, from, to)) {
       return expired.next() && Compaction.mayExpire(state, expired.key());
     }

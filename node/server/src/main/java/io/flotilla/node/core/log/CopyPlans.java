@@ -36,11 +36,11 @@ public final class CopyPlans {
   }
 
   private static PartitionPlan plan(View view, PartitionId id, @Nullable PartitionPosition has) {
-    KeyPrefix place = KeyPrefix.of(view, id);
+    KeyPrefix prefix = KeyPrefix.of(view, id);
     PartitionState state = new LogReader(view, id).state();
     long removed = state.getCompaction().getRemovedEvents();
     long start = EvictedPart.localStart(state);
-    long first = start == 0 ? 0 : LogPrefix.firstKept(view, place, start);
+    long first = start == 0 ? 0 : LogPrefix.firstKept(view, prefix, start);
     PartitionPlan.Builder plan = PartitionPlan.newBuilder().setFromOffset(first);
     if (has != null && has.getRemovedEvents() == removed && has.getFirstOffset() <= first) {
       plan.setKept(true)
@@ -50,7 +50,7 @@ public final class CopyPlans {
         .setFirstOffset(first)
         .setLogStartOffset(state.getLogStartOffset())
         .setEndOffset(state.getNextOffset())
-        .setMissingBytes(bytesFrom(view, place, state, plan.getFromOffset()))
+        .setMissingBytes(bytesFrom(view, prefix, state, plan.getFromOffset()))
         .setGapsBelowOffset(LogReader.gapsBelow(state))
         .setRemovedEvents(removed)
         .setAppendedBytes(state.getAppendedBytes())
@@ -58,20 +58,20 @@ public final class CopyPlans {
   }
 
   /** About the size of the local batches from an offset on. Reads no batch. */
-  static long bytesFrom(View view, KeyPrefix place, PartitionState state, long offset) {
+  static long bytesFrom(View view, KeyPrefix prefix, PartitionState state, long offset) {
     long from = EvictedPart.localStart(state);
     long end = state.getNextOffset();
     long bytes = state.getStoredBytes() - state.getEvictedBytes();
     if (offset >= end || offset <= from) {
       return offset >= end ? 0 : bytes;
     }
-    long id = place.number();
+    long id = prefix.number();
     try (View.Cursor marks =
         view.scanBackward(Table.MARKS, Keys.of(id, from), Keys.of(id, offset + 1))) {
       // A mark counts the bytes before compaction.
       if (marks.next() && offset >= state.getCompaction().getIndexedOffset()) {
         from = Keys.number(marks.key(), 1);
-        long below = LogMarks.parse(place, marks.value()).getAppendedBytes();
+        long below = LogMarks.parse(prefix, marks.value()).getAppendedBytes();
         bytes = Math.min(bytes, state.getAppendedBytes() - below);
       }
     }

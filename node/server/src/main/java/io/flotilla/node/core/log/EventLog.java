@@ -39,7 +39,7 @@ final class EventLog {
   /** Approximate stored bytes between two marks. This is the granularity of retention by size. */
   static final long MARK_BYTES = 1 << 20;
 
-  private final KeyPrefix place;
+  private final KeyPrefix prefix;
   private final Producers producers;
   private final CommittedOffsetTable committedOffsets;
   private final TimeBlocks times;
@@ -55,34 +55,34 @@ final class EventLog {
   private List<byte[]> appended = new ArrayList<>();
 
   private EventLog(
-      KeyPrefix place,
+      KeyPrefix prefix,
       PartitionState state,
       Producers producers,
       CommittedOffsetTable committedOffsets) {
     this.committedOffsets = committedOffsets;
-    this.place = place;
-    this.times = new TimeBlocks(place);
-    this.firstSuperseded = new ScanStart(place.from());
-    this.firstTombstone = new ScanStart(place.from());
+    this.prefix = prefix;
+    this.times = new TimeBlocks(prefix);
+    this.firstSuperseded = new ScanStart(prefix.from());
+    this.firstTombstone = new ScanStart(prefix.from());
     this.state = state;
     this.producers = producers;
   }
 
   static EventLog open(View view, PartitionId partition) {
-    KeyPrefix place = KeyPrefix.of(view, partition);
+    KeyPrefix prefix = KeyPrefix.of(view, partition);
     EventLog log =
         new EventLog(
-            place,
+            prefix,
             new LogReader(view, partition).state(),
-            Producers.open(view, place),
-            CommittedOffsetTable.open(view, place));
-    log.historyList = Histories.parse(view.get(Table.HISTORIES, place.from()), place);
+            Producers.open(view, prefix),
+            CommittedOffsetTable.open(view, prefix));
+    log.historyList = Histories.parse(view.get(Table.HISTORIES, prefix.from()), prefix);
     log.history = log.histories().before(log.state.getNextOffset());
     return log;
   }
 
   private Histories histories() {
-    return new Histories(place.partition(), historyList, state.getNextOffset());
+    return new Histories(prefix.partition(), historyList, state.getNextOffset());
   }
 
   PartitionState state() {
@@ -112,7 +112,7 @@ final class EventLog {
     long firstOffset = state.getNextOffset();
     endImport(batch);
     if (leaderHistory != history) {
-      historyList = histories().begin(leaderHistory, place, batch);
+      historyList = histories().begin(leaderHistory, prefix, batch);
       history = leaderHistory;
     }
     StoredBatch stored =
@@ -161,7 +161,7 @@ final class EventLog {
       return AppendOutcome.newBuilder().setError(ErrorReason.ERROR_REASON_POLICY_VIOLATION).build();
     }
     AppendBatch.Builder due = AppendBatch.newBuilder().setFirstSequence(Sequences.NONE);
-    ScheduleChanges changes = new ScheduleChanges(place, state.getSchedule(), batch);
+    ScheduleChanges changes = new ScheduleChanges(prefix, state.getSchedule(), batch);
     AppendOutcome outcome =
         changes.apply(
             command,
@@ -182,7 +182,7 @@ final class EventLog {
 
   /** Applies a command that lists or evicts segments, or begins or ends the backup. */
   AppendOutcome backup(PartitionCommand command, WriteBatch batch) {
-    SegmentChanges changes = new SegmentChanges(place, state, batch);
+    SegmentChanges changes = new SegmentChanges(prefix, state, batch);
     ErrorReason error = changes.apply(command);
     if (error == ErrorReason.ERROR_REASON_UNSPECIFIED) {
       bytesToReclaim += changes.state().getEvictedBytes() - state.getEvictedBytes();
@@ -201,7 +201,7 @@ final class EventLog {
       SavedLog source = command.getSource();
       put(state.toBuilder().setImporting(true), batch);
       if (source.hasHistories()) {
-        historyList = Histories.put(source.getHistories(), place, batch);
+        historyList = Histories.put(source.getHistories(), prefix, batch);
         put(ArrivalTime.restore(source, state), batch);
       }
       for (StoredBatch events : command.getBatchesList()) {
@@ -227,7 +227,7 @@ final class EventLog {
       put(state.toBuilder().setNextOffset(offset).setGapsBelowOffset(offset), batch);
     } else if (offset > end) {
       trimTo(end, true, batch);
-      TimeBlocks.trimmed(place, end, offset, batch);
+      TimeBlocks.trimmed(prefix, end, offset, batch);
       put(state.toBuilder().setLogStartOffset(offset).setNextOffset(offset), batch);
     }
   }
@@ -249,7 +249,7 @@ final class EventLog {
   AppendOutcome importWork(long version, ImportWork page, WriteBatch batch) {
     ErrorReason error =
         mayImport()
-            ? SavedWork.restore(page, place, version, state, batch)
+            ? SavedWork.restore(page, prefix, version, state, batch)
             : ErrorReason.ERROR_REASON_POLICY_VIOLATION;
     return AppendOutcome.newBuilder().setError(error).build();
   }
@@ -262,7 +262,7 @@ final class EventLog {
   /** A client writes, so an import that is late must change nothing. */
   private void endImport(WriteBatch batch) {
     if (state.getImporting()) {
-      historyList = Histories.put(histories().begun(), place, batch);
+      historyList = Histories.put(histories().begun(), prefix, batch);
       history = histories().before(state.getNextOffset());
       put(state.toBuilder().clearImporting(), batch);
     }
@@ -270,13 +270,13 @@ final class EventLog {
 
   private void put(PartitionState.Builder next, WriteBatch batch) {
     state = next.build();
-    batch.put(Table.PARTITIONS, Keys.of(place.number()), state.toByteArray());
+    batch.put(Table.PARTITIONS, Keys.of(prefix.number()), state.toByteArray());
   }
 
   /** A partition's rows are found through this row, which an empty log may not have yet. */
   void ensureStateRow(WriteBatch batch) {
     if (state.getNextOffset() == 0) {
-      batch.put(Table.PARTITIONS, Keys.of(place.number()), state.toByteArray());
+      batch.put(Table.PARTITIONS, Keys.of(prefix.number()), state.toByteArray());
     }
   }
 
@@ -294,7 +294,8 @@ final class EventLog {
     if (state.getLocalStartOffset() > 0) {
       return AppendOutcome.newBuilder().setError(ErrorReason.ERROR_REASON_POLICY_VIOLATION).build();
     }
-    Compaction step = new Compaction(place, state, command, batch, firstSuperseded, firstTombstone);
+    Compaction step =
+        new Compaction(prefix, state, command, batch, firstSuperseded, firstTombstone);
     boolean more = step.run(Math.min(command.getUpToOffset(), state.getNextOffset()));
     long storedBytes = state.getStoredBytes() - step.bytesFreed();
     put(state.toBuilder().setCompaction(step.state()).setStoredBytes(storedBytes), batch);
@@ -307,16 +308,16 @@ final class EventLog {
   private void write(StoredBatch events, long logTimeMs, WriteBatch batch) {
     long firstOffset = events.getBaseOffset();
     long timeMs = events.getAppendTimeUnixMs();
-    long id = place.number();
-    byte[] stored = BatchRows.encode(place.partition(), events);
-    batch.put(Table.EVENTS, place.eventKey(firstOffset), stored);
+    long id = prefix.number();
+    byte[] stored = BatchRows.encode(prefix.partition(), events);
+    batch.put(Table.EVENTS, prefix.eventKey(firstOffset), stored);
     if (!state.hasCompaction() && !state.getImporting()) {
       appended.add(stored);
     }
     long maxTimestamp = events.getBatch().getMaxTimestampUnixMs();
     // The time index caps the producer's timestamp at the append time.
     times.appended(firstOffset, Math.min(maxTimestamp, timeMs), batch);
-    state = new LogMarks(place, batch).beforeAppend(state);
+    state = new LogMarks(prefix, batch).beforeAppend(state);
     state =
         state.toBuilder()
             .setNextOffset(BatchOffsets.next(events))
@@ -342,9 +343,9 @@ final class EventLog {
   /** Requests that the store reclaim the space of deleted rows. Call after commit. */
   void reclaim(Store store) {
     if (bytesToReclaim > 0) {
-      long kept = LogPrefix.firstKept(store, place, EvictedPart.localStart(state));
+      long kept = LogPrefix.firstKept(store, prefix, EvictedPart.localStart(state));
       long to = Math.max(kept, reclaimTo);
-      store.reclaim(Table.EVENTS, place.eventKey(0), place.eventKey(to), bytesToReclaim);
+      store.reclaim(Table.EVENTS, prefix.eventKey(0), prefix.eventKey(to), bytesToReclaim);
       bytesToReclaim = 0;
       reclaimTo = 0;
     }
@@ -371,7 +372,7 @@ final class EventLog {
   private void trimTo(long offset, boolean beforeGap, WriteBatch batch) {
     if (offset > state.getLogStartOffset()) {
       long before = state.getStoredBytes() - state.getEvictedBytes();
-      put(new LogPrefix(place, state, batch).remove(offset, beforeGap).toBuilder(), batch);
+      put(new LogPrefix(prefix, state, batch).remove(offset, beforeGap).toBuilder(), batch);
       bytesToReclaim += before - (state.getStoredBytes() - state.getEvictedBytes());
     }
   }

@@ -15,7 +15,7 @@ import java.util.List;
  * Reads the start of a log that is only in the bucket. Thread-safe. Its rows of tables MARKS and
  * TIMES are still there.
  */
-public record EvictedPart(View view, KeyPrefix place, EvictedBlocks blocks) {
+public record EvictedPart(View view, KeyPrefix prefix, EvictedBlocks blocks) {
   /** The first offset that the replicas have on their disks. */
   public static long localStart(PartitionState state) {
     return Math.max(state.getLogStartOffset(), state.getLocalStartOffset());
@@ -36,7 +36,7 @@ public record EvictedPart(View view, KeyPrefix place, EvictedBlocks blocks) {
     List<StoredBatch> found = new ArrayList<>();
     long bytes = 0;
     for (; found.isEmpty() && block < segment.getBlocksCount(); block++) {
-      for (StoredBatch batch : blocks.read(place.partition(), segment, block)) {
+      for (StoredBatch batch : blocks.read(prefix.partition(), segment, block)) {
         if (BatchOffsets.next(batch) > from) {
           bytes += (long) batch.getSerializedSize() + BatchCodec.savedBytes(batch.getBatch());
           if (batch.getBaseOffset() >= end || (bytes > maxBytes && !found.isEmpty())) {
@@ -78,7 +78,7 @@ public record EvictedPart(View view, KeyPrefix place, EvictedBlocks blocks) {
   /** About when an event was appended: the time of an event at most a mark away. Reads no block. */
   public long appendTimeNear(long offset, PartitionState state) {
     try (View.Cursor before = view.scanBackward(Table.MARKS, key(0), key(offset + 1));
-        View.Cursor after = view.scan(Table.MARKS, key(offset + 1), place.to())) {
+        View.Cursor after = view.scan(Table.MARKS, key(offset + 1), prefix.to())) {
       long earlier = before.next() ? timeBefore(before) : 0;
       return earlier > 0
           ? earlier
@@ -87,10 +87,10 @@ public record EvictedPart(View view, KeyPrefix place, EvictedBlocks blocks) {
   }
 
   private long timeBefore(View.Cursor mark) {
-    return LogMarks.parse(place, mark.value()).getAppendTimeUnixMs();
+    return LogMarks.parse(prefix, mark.value()).getAppendTimeUnixMs();
   }
 
   private byte[] key(long offset) {
-    return Keys.of(place.number(), offset);
+    return Keys.of(prefix.number(), offset);
   }
 }

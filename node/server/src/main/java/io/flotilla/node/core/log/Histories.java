@@ -27,17 +27,17 @@ public record Histories(PartitionId partition, HistoryList list, long end) {
   static final int COUNT_MAX = 1_000;
 
   /** Parses a row of table HISTORIES; null is an empty list. */
-  static HistoryList parse(byte @Nullable [] row, KeyPrefix place) {
+  static HistoryList parse(byte @Nullable [] row, KeyPrefix prefix) {
     try {
       return row == null ? HistoryList.getDefaultInstance() : HistoryList.parseFrom(row);
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException(
-          "the histories of " + place.partition() + " cannot be read", e);
+          "the histories of " + prefix.partition() + " cannot be read", e);
     }
   }
 
   /** Stores and returns the list with another history, which begins at the end. */
-  HistoryList begin(long history, KeyPrefix place, WriteBatch batch) {
+  HistoryList begin(long history, KeyPrefix prefix, WriteBatch batch) {
     int count = list.getHistoriesCount();
     int first = Math.max(0, count + 1 - COUNT_MAX);
     HistoryList next =
@@ -47,11 +47,11 @@ public record Histories(PartitionId partition, HistoryList list, long end) {
             .addHistories(history)
             .addFirstOffsets(end)
             .build();
-    return put(next, place, batch);
+    return put(next, prefix, batch);
   }
 
-  static HistoryList put(HistoryList list, KeyPrefix place, WriteBatch batch) {
-    batch.put(Table.HISTORIES, place.from(), list.toByteArray());
+  static HistoryList put(HistoryList list, KeyPrefix prefix, WriteBatch batch) {
+    batch.put(Table.HISTORIES, prefix.from(), list.toByteArray());
     return list;
   }
 

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * The latest event of each key, in table KEYS. All keys are {@link #shortened}. Confined to the
  * apply thread.
  */
-record KeyRows(KeyPrefix place, WriteBatch batch) {
+record KeyRows(KeyPrefix prefix, WriteBatch batch) {
 
   private static final int WHOLE_BYTES_MAX = 64;
 
@@ -53,7 +53,7 @@ record KeyRows(KeyPrefix place, WriteBatch batch) {
    */
   @Nullable ByteString sweep(ByteString from, long belowOffset, int count) {
     int left = count;
-    try (View.Cursor rows = batch.scan(Table.KEYS, row(from), Keys.of(place.number() + 1))) {
+    try (View.Cursor rows = batch.scan(Table.KEYS, row(from), Keys.of(prefix.number() + 1))) {
       while (rows.next()) {
         byte[] key = rows.key();
         if (left-- == 0) {
@@ -68,7 +68,7 @@ record KeyRows(KeyPrefix place, WriteBatch batch) {
   }
 
   private byte[] row(ByteString key) {
-    ByteBuffer row = ByteBuffer.allocate(Long.BYTES + key.size()).putLong(place.number());
+    ByteBuffer row = ByteBuffer.allocate(Long.BYTES + key.size()).putLong(prefix.number());
     key.copyTo(row);
     return row.array();
   }
@@ -77,7 +77,7 @@ record KeyRows(KeyPrefix place, WriteBatch batch) {
     try {
       return KeyState.parseFrom(row);
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a key's row of " + place.partition() + " is unreadable", e);
+      throw new IllegalStateException("a key's row of " + prefix.partition() + " is unreadable", e);
     }
   }
 }

@@ -17,7 +17,7 @@ import java.security.MessageDigest;
 final class LogDigester {
 
   private final View view;
-  private final KeyPrefix place;
+  private final KeyPrefix prefix;
   private final PartitionId partition;
   private final long compactedOffset;
   private final HeapCharge heap;
@@ -32,12 +32,12 @@ final class LogDigester {
   /**
    * @param compactedOffset batches below this offset may be missing because of compaction
    */
-  LogDigester(View view, KeyPrefix place, long compactedOffset, HeapCharge heap) {
+  LogDigester(View view, KeyPrefix prefix, long compactedOffset, HeapCharge heap) {
     this.heap = heap;
     this.view = view;
-    this.place = place;
+    this.prefix = prefix;
     this.compactedOffset = compactedOffset;
-    this.partition = place.partition();
+    this.partition = prefix.partition();
   }
 
   /**
@@ -52,7 +52,7 @@ final class LogDigester {
     }
     reached = from;
     try {
-      reached = LogPrefix.firstKept(view, place, from);
+      reached = LogPrefix.firstKept(view, prefix, from);
       walk(to, maxBytes);
     } catch (CorruptStoreException e) {
       corrupt = String.valueOf(e.getMessage());
@@ -63,7 +63,8 @@ final class LogDigester {
 
   private void walk(long to, long maxBytes) {
     boolean room = true;
-    try (View.Cursor rows = view.scan(Table.EVENTS, place.eventKey(reached), place.eventKey(to))) {
+    try (View.Cursor rows =
+        view.scan(Table.EVENTS, prefix.eventKey(reached), prefix.eventKey(to))) {
       while (room && corrupt.isEmpty() && rows.next()) {
         byte[] row = rows.value();
         room = batches == 0 || bytes + decompressedBytes + row.length <= maxBytes;

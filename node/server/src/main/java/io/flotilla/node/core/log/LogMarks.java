@@ -14,13 +14,13 @@ import io.flotilla.proto.state.v1.PartitionState;
  * Records in them how many bytes compaction freed, so that the log's size stays correct after a
  * later trim. Confined to the apply thread.
  */
-record LogMarks(KeyPrefix place, WriteBatch batch) {
+record LogMarks(KeyPrefix prefix, WriteBatch batch) {
 
-  static LogMark parse(KeyPrefix place, byte[] row) {
+  static LogMark parse(KeyPrefix prefix, byte[] row) {
     try {
       return LogMark.parseFrom(row);
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a mark of " + place.partition() + " cannot be read", e);
+      throw new IllegalStateException("a mark of " + prefix.partition() + " cannot be read", e);
     }
   }
 
@@ -35,18 +35,18 @@ record LogMarks(KeyPrefix place, WriteBatch batch) {
             .setAppendedBytes(state.getAppendedBytes())
             .setAppendTimeUnixMs(state.getLastAppendTimeUnixMs())
             .build();
-    batch.put(Table.MARKS, Keys.of(place.number(), state.getNextOffset()), mark.toByteArray());
+    batch.put(Table.MARKS, Keys.of(prefix.number(), state.getNextOffset()), mark.toByteArray());
     return state.toBuilder().setMarkedBytes(state.getAppendedBytes()).build();
   }
 
   /** Records the bytes that compaction freed in a batch. */
   void freed(long baseOffset, long bytes, CompactionState.Builder state) {
-    long id = place.number();
+    long id = prefix.number();
     state.setFreedBytes(state.getFreedBytes() + bytes);
     try (View.Cursor marks =
         batch.scanBackward(Table.MARKS, Keys.of(id), Keys.of(id, baseOffset + 1))) {
       if (marks.next()) {
-        LogMark mark = parse(place, marks.value());
+        LogMark mark = parse(prefix, marks.value());
         LogMark next = mark.toBuilder().setFreedBytes(mark.getFreedBytes() + bytes).build();
         batch.put(Table.MARKS, marks.key(), next.toByteArray());
         return;
@@ -63,14 +63,14 @@ record LogMarks(KeyPrefix place, WriteBatch batch) {
    * @param to the start of the first batch that is kept
    */
   CompactionState trimmed(CompactionState state, long from, long to) {
-    long id = place.number();
+    long id = prefix.number();
     long before = state.getFreedBeforeMarksBytes();
     long gone = 0;
     try (View.Cursor marks = batch.scan(Table.MARKS, Keys.of(id, from), Keys.of(id, to + 1))) {
       while (marks.next()) {
         gone += before;
         boolean stays = Keys.number(marks.key(), 1) == to;
-        before = stays ? 0 : parse(place, marks.value()).getFreedBytes();
+        before = stays ? 0 : parse(prefix, marks.value()).getFreedBytes();
       }
     }
     return state.toBuilder()

@@ -13,37 +13,37 @@ import io.flotilla.proto.state.v1.Segment;
  * The batches at the start of a log that a trim or an eviction removes. Only a trim removes their
  * index rows. Confined to the apply thread.
  */
-record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
+record LogPrefix(KeyPrefix prefix, PartitionState state, WriteBatch batch) {
 
   /** The start of the last batch that begins at or before the offset; else the offset itself. */
-  static long firstKept(View view, KeyPrefix place, long offset) {
+  static long firstKept(View view, KeyPrefix prefix, long offset) {
     try (View.Cursor rows =
-        view.scanBackward(Table.EVENTS, place.eventKey(0), place.eventKey(offset + 1))) {
+        view.scanBackward(Table.EVENTS, prefix.eventKey(0), prefix.eventKey(offset + 1))) {
       return rows.next() ? Keys.number(rows.key(), 1) : offset;
     }
   }
 
   /** Likewise. For an evicted offset it is the start of its segment, since no row tells more. */
-  static long firstKept(View view, KeyPrefix place, PartitionState state, long offset) {
+  static long firstKept(View view, KeyPrefix prefix, PartitionState state, long offset) {
     Segment evicted =
-        EvictedPart.contains(state, offset) ? new SegmentRows(view, place).at(offset) : null;
-    return evicted == null ? firstKept(view, place, offset) : evicted.getFirstOffset();
+        EvictedPart.contains(state, offset) ? new SegmentRows(view, prefix).at(offset) : null;
+    return evicted == null ? firstKept(view, prefix, offset) : evicted.getFirstOffset();
   }
 
   /** Deletes the rows from the local start to a segment's end. Returns their size. */
   long evict(long end) {
-    long from = firstKept(batch, place, EvictedPart.localStart(state));
+    long from = firstKept(batch, prefix, EvictedPart.localStart(state));
     long bytes = bytesBelow(from, end) - bytesBelowLocalRows();
-    batch.deleteRange(Table.EVENTS, place.eventKey(from), place.eventKey(end));
+    batch.deleteRange(Table.EVENTS, prefix.eventKey(from), prefix.eventKey(end));
     return bytes;
   }
 
   /** Deletes the index rows between two results of {@link #firstKept}. */
   void removeIndex(long from, long to) {
     if (from < to) {
-      long id = place.number();
+      long id = prefix.number();
       batch.deleteRange(Table.MARKS, Keys.of(id, firstMark(from)), Keys.of(id, to));
-      TimeBlocks.trimmed(place, from, to, batch);
+      TimeBlocks.trimmed(prefix, from, to, batch);
     }
   }
 
@@ -57,14 +57,14 @@ record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
     long start = state.getLogStartOffset();
     if (EvictedPart.contains(state, start)) {
       long local = state.getLocalStartOffset();
-      long to = upTo < local ? firstKept(batch, place, state, upTo) : local;
-      removeIndex(firstKept(batch, place, state, start), to);
+      long to = upTo < local ? firstKept(batch, prefix, state, upTo) : local;
+      removeIndex(firstKept(batch, prefix, state, start), to);
     }
     if (!EvictedPart.contains(state, upTo)) {
       boolean inNoBatch = upTo == state.getNextOffset() || (beforeGap && isInGap(upTo));
-      removeLocal(inNoBatch ? upTo : firstKept(batch, place, upTo), after.clearLocalStartOffset());
+      removeLocal(inNoBatch ? upTo : firstKept(batch, prefix, upTo), after.clearLocalStartOffset());
     }
-    SegmentChanges segments = new SegmentChanges(place, after.build(), batch);
+    SegmentChanges segments = new SegmentChanges(prefix, after.build(), batch);
     segments.trimmed(start);
     return segments.state();
   }
@@ -74,16 +74,16 @@ record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
       return false;
     }
     try (View.Cursor rows =
-        batch.scanBackward(Table.EVENTS, place.eventKey(0), place.eventKey(offset + 1))) {
+        batch.scanBackward(Table.EVENTS, prefix.eventKey(0), prefix.eventKey(offset + 1))) {
       return !rows.next()
-          || BatchOffsets.next(BatchRows.decode(place.partition(), rows.value())) <= offset;
+          || BatchOffsets.next(BatchRows.decode(prefix.partition(), rows.value())) <= offset;
     }
   }
 
   /** The evicted bytes stay counted, until their segments are removed. */
   private void removeLocal(long to, PartitionState.Builder after) {
-    long id = place.number();
-    long from = firstKept(batch, place, EvictedPart.localStart(state));
+    long id = prefix.number();
+    long from = firstKept(batch, prefix, EvictedPart.localStart(state));
     long firstMark = firstMark(from);
 
     boolean all = to == state.getNextOffset();
@@ -93,11 +93,11 @@ record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
                 .clearFreedBytes()
                 .clearFreedBeforeMarksBytes()
                 .build()
-            : new LogMarks(place, batch).trimmed(state.getCompaction(), firstMark, to);
+            : new LogMarks(prefix, batch).trimmed(state.getCompaction(), firstMark, to);
     long stored = state.getAppendedBytes() - bytesBelow(from, to) - compaction.getFreedBytes();
-    batch.deleteRange(Table.EVENTS, place.eventKey(from), place.eventKey(to));
+    batch.deleteRange(Table.EVENTS, prefix.eventKey(from), prefix.eventKey(to));
     batch.deleteRange(Table.MARKS, Keys.of(id, firstMark), Keys.of(id, to));
-    TimeBlocks.trimmed(place, from, to, batch);
+    TimeBlocks.trimmed(prefix, from, to, batch);
     after.setStoredBytes(stored + state.getEvictedBytes());
     if (state.hasCompaction()) {
       after.setCompaction(compaction);
@@ -124,10 +124,11 @@ record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
     try (View.Cursor marks = view(Table.MARKS, to + 1)) {
       if (marks.next() && Keys.number(marks.key(), 1) >= state.getLocalStartOffset()) {
         counted = Keys.number(marks.key(), 1);
-        bytes = LogMarks.parse(place, marks.value()).getAppendedBytes();
+        bytes = LogMarks.parse(prefix, marks.value()).getAppendedBytes();
       }
     }
-    try (View.Cursor rows = batch.scan(Table.EVENTS, place.eventKey(counted), place.eventKey(to))) {
+    try (View.Cursor rows =
+        batch.scan(Table.EVENTS, prefix.eventKey(counted), prefix.eventKey(to))) {
       while (rows.next()) {
         bytes += rows.value().length;
       }
@@ -141,6 +142,6 @@ record LogPrefix(KeyPrefix place, PartitionState state, WriteBatch batch) {
   }
 
   private View.Cursor view(Table table, long before) {
-    return batch.scanBackward(table, Keys.of(place.number()), Keys.of(place.number(), before));
+    return batch.scanBackward(table, Keys.of(prefix.number()), Keys.of(prefix.number(), before));
   }
 }

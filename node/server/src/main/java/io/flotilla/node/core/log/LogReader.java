@@ -31,7 +31,7 @@ public final class LogReader {
       PartitionState.newBuilder().setMaxTimestampUnixMs(-1).build();
 
   private final View view;
-  private final KeyPrefix place;
+  private final KeyPrefix prefix;
   private final PartitionId partition;
   private final EvictedPart evicted;
 
@@ -49,26 +49,26 @@ public final class LogReader {
     this(view, KeyPrefix.of(view, partition), blocks);
   }
 
-  LogReader(View view, KeyPrefix place, EvictedBlocks blocks) {
+  LogReader(View view, KeyPrefix prefix, EvictedBlocks blocks) {
     this.view = view;
-    this.place = place;
-    this.partition = place.partition();
-    this.evicted = new EvictedPart(view, place, blocks);
+    this.prefix = prefix;
+    this.partition = prefix.partition();
+    this.evicted = new EvictedPart(view, prefix, blocks);
   }
 
   /** A reader of the same rows that gets evicted events from elsewhere. */
   public LogReader with(EvictedBlocks blocks) {
-    return new LogReader(view, place, blocks);
+    return new LogReader(view, prefix, blocks);
   }
 
   /** The partition's scheduled events. */
   public ScheduleRows scheduled() {
-    return new ScheduleRows(view, place);
+    return new ScheduleRows(view, prefix);
   }
 
   /** The partition's state; that of an empty log if nothing was appended yet. */
   public PartitionState state() {
-    byte[] row = view.get(Table.PARTITIONS, Keys.of(place.number()));
+    byte[] row = view.get(Table.PARTITIONS, Keys.of(prefix.number()));
     if (row == null) {
       return EMPTY;
     }
@@ -117,7 +117,7 @@ public final class LogReader {
 
   private List<StoredBatch> readLocal(long from, long end, int maxBytes) {
     try {
-      return new BatchRangeReader(view, place, from, maxBytes, this::mayLackBelow).read(end);
+      return new BatchRangeReader(view, prefix, from, maxBytes, this::mayLackBelow).read(end);
     } catch (CorruptStoreException e) {
       throw FlotillaException.corrupt(
           "stored batches of " + partition + " from offset " + from + " cannot be read: " + e);
@@ -147,7 +147,7 @@ public final class LogReader {
   /** The start of the batch that contains the log start, or of its segment if that is evicted. */
   public long firstKept() {
     PartitionState state = state();
-    return LogPrefix.firstKept(view, place, state, state.getLogStartOffset());
+    return LogPrefix.firstKept(view, prefix, state, state.getLogStartOffset());
   }
 
   /** The events that are only in the bucket. */
@@ -157,7 +157,7 @@ public final class LogReader {
 
   /** The segments that the backup has of this log. */
   public SegmentRows segments() {
-    return new SegmentRows(view, place);
+    return new SegmentRows(view, prefix);
   }
 
   /**
@@ -171,7 +171,7 @@ public final class LogReader {
    */
   public LogDigest digest(long from, long to, long maxBytes, HeapCharge heap) {
     LogDigest digest =
-        new LogDigester(view, place, gapsBelow(state()), heap).digest(from, to, maxBytes);
+        new LogDigester(view, prefix, gapsBelow(state()), heap).digest(from, to, maxBytes);
     PartitionState now = state();
     if (from < now.getLocalStartOffset()) {
       throw FlotillaException.outOfRange(from, now.getLocalStartOffset(), now.getNextOffset());
@@ -202,7 +202,7 @@ public final class LogReader {
               .around(timestampMs, from, end, state)
               .from(); // No event is later than its append.
     }
-    TimeSearch search = new TimeSearch(this, view, place, limits, heap, from, end);
+    TimeSearch search = new TimeSearch(this, view, prefix, limits, heap, from, end);
     return () -> search.firstAtOrAfter(timestampMs);
   }
 
@@ -231,7 +231,7 @@ public final class LogReader {
    */
   public long trimPoint(RetentionLimits limits, long nowMs) {
     PartitionState state = state();
-    return new TrimPoint(view, place, state, limits)
+    return new TrimPoint(view, prefix, state, limits)
         .find(state.getLogStartOffset(), state.getNextOffset(), nowMs);
   }
 
@@ -247,9 +247,10 @@ public final class LogReader {
     boolean overdue =
         limits.timeMs() >= 0
             && state.getLocalStartOffset() == 0
-            && CompactionPlan.oldEnough(view, place, state, start, expiredMs - limits.timeMs() / 10)
+            && CompactionPlan.oldEnough(
+                    view, prefix, state, start, expiredMs - limits.timeMs() / 10)
                 > start;
-    return overdue ? CompactionPlan.oldEnough(view, place, state, start, expiredMs) : start;
+    return overdue ? CompactionPlan.oldEnough(view, prefix, state, start, expiredMs) : start;
   }
 
   /** The first local segments that the limits for the disks let go. Reads no batch. */
@@ -261,7 +262,7 @@ public final class LogReader {
     }
     List<Segment> first = segments().within(from, state.getNextOffset(), countMax);
     long enough = first.isEmpty() ? from : first.get(first.size() - 1).getEndOffset();
-    long point = new TrimPoint(view, place, state, local).find(from, enough, nowMs);
+    long point = new TrimPoint(view, prefix, state, local).find(from, enough, nowMs);
     // A quiet log has few marks. But a segment is younger than its events.
     long oldMs = local.timeMs() < 0 ? Long.MIN_VALUE : nowMs - local.timeMs();
     return first.stream()
@@ -272,11 +273,11 @@ public final class LogReader {
   /** Which leader appended which offsets. */
   public Histories histories() {
     long end = state().getNextOffset(); // First, so that the list covers it.
-    byte[] bytes = view.get(Table.HISTORIES, place.from());
+    byte[] bytes = view.get(Table.HISTORIES, prefix.from());
     ByteBuffer row = bytes == null ? null : ByteBuffer.wrap(bytes);
     Parsed known = parsed;
     if (!Objects.equals(row, known.row())) {
-      known = new Parsed(row, Histories.parse(bytes, place));
+      known = new Parsed(row, Histories.parse(bytes, prefix));
       parsed = known;
     }
     return new Histories(partition, known.list(), end);
@@ -284,7 +285,7 @@ public final class LogReader {
 
   /** Whether the log is to be compacted, and how far. */
   public CompactionPlan compactionPlan(CompactionRules rules, long nowMs) {
-    return CompactionPlan.of(view, place, state(), rules, nowMs);
+    return CompactionPlan.of(view, prefix, state(), rules, nowMs);
   }
 
   /** Deletes a partition's rows under all key prefixes. Its group must not write to it any more. */

@@ -52,10 +52,11 @@ public final class LogReplay {
     } else if (command.hasImportBatches()) {
       log.importBatches(command.getImportBatches(), rows);
     }
-    KeyPrefix place = KeyPrefix.of(rows, partition);
+    KeyPrefix prefix = KeyPrefix.of(rows, partition);
     long end = log.state().getNextOffset();
     List<byte[]> keys = new ArrayList<>();
-    try (View.Cursor added = rows.scan(Table.EVENTS, place.eventKey(offset), place.eventKey(end))) {
+    try (View.Cursor added =
+        rows.scan(Table.EVENTS, prefix.eventKey(offset), prefix.eventKey(end))) {
       while (added.next()) {
         appended.accept(partition, BatchRows.decode(partition, added.value()));
         keys.add(added.key());

@@ -51,11 +51,11 @@ public final class LogStaging implements Staging {
     try (WriteBatch batch = store.newBatch();
         View.Cursor rows = store.scan(Table.PARTITIONS, Keys.FIRST, Keys.last())) {
       while (rows.next()) {
-        KeyPrefix place = new KeyPrefix(Keys.number(rows.key(), 0));
-        if (copied.contains(place.number()) && !isLive(store, place)) {
-          place.clearExceptEvents(batch);
-        } else if (!isLive(store, place)) {
-          place.clear(batch);
+        KeyPrefix prefix = new KeyPrefix(Keys.number(rows.key(), 0));
+        if (copied.contains(prefix.number()) && !isLive(store, prefix)) {
+          prefix.clearExceptEvents(batch);
+        } else if (!isLive(store, prefix)) {
+          prefix.clear(batch);
         }
       }
       if (batch.bytes() > 0) {
@@ -64,28 +64,28 @@ public final class LogStaging implements Staging {
     }
   }
 
-  private static boolean isLive(View view, KeyPrefix place) {
-    return KeyPrefix.of(view, place.partition()).number() == place.number();
+  private static boolean isLive(View view, KeyPrefix prefix) {
+    return KeyPrefix.of(view, prefix.partition()).number() == prefix.number();
   }
 
   @Override
   public void clear() {
     try (WriteBatch batch = store.newBatch()) {
-      staged.values().forEach(place -> clear(place, batch));
+      staged.values().forEach(prefix -> clear(prefix, batch));
       store.commit(batch);
     }
     staged.values().stream()
-        .filter(place -> !events.covers(place.partition()))
-        .forEach(place -> store.reclaim(Table.EVENTS, place.from(), place.to(), Long.MAX_VALUE));
+        .filter(prefix -> !events.covers(prefix.partition()))
+        .forEach(prefix -> store.reclaim(Table.EVENTS, prefix.from(), prefix.to(), Long.MAX_VALUE));
     staged.clear();
     carried.clear();
   }
 
-  private void clear(KeyPrefix place, WriteBatch batch) {
-    if (events.covers(place.partition())) {
-      place.clearExceptEvents(batch);
+  private void clear(KeyPrefix prefix, WriteBatch batch) {
+    if (events.covers(prefix.partition())) {
+      prefix.clearExceptEvents(batch);
     } else {
-      place.clear(batch);
+      prefix.clear(batch);
     }
   }
 
@@ -103,21 +103,21 @@ public final class LogStaging implements Staging {
       if (table == Table.EVENTS && events.covers(id)) {
         events.add(id, block);
       } else {
-        events.write(batch -> stage(table, place(id, batch), block, batch));
+        events.write(batch -> stage(table, prefix(id, batch), block, batch));
       }
     } catch (IllegalArgumentException e) {
       throw corrupt(String.valueOf(e.getMessage()));
     }
   }
 
-  private static void stage(Table table, KeyPrefix place, ByteString block, WriteBatch batch) {
+  private static void stage(Table table, KeyPrefix prefix, ByteString block, WriteBatch batch) {
     RowBlock.read(
         block.asReadOnlyByteBuffer(),
         (key, value) -> {
           if (table == Table.EVENTS) {
-            BatchRows.checked(place.partition(), Keys.number(key, 0), value);
+            BatchRows.checked(prefix.partition(), Keys.number(key, 0), value);
           }
-          batch.put(table, place.key(key), value);
+          batch.put(table, prefix.key(key), value);
         });
   }
 
@@ -131,7 +131,7 @@ public final class LogStaging implements Staging {
     }
   }
 
-  private KeyPrefix place(PartitionId id, WriteBatch batch) {
+  private KeyPrefix prefix(PartitionId id, WriteBatch batch) {
     KeyPrefix known = staged.get(id);
     if (known == null) {
       known = KeyPrefix.of(store, id).next();
@@ -144,9 +144,9 @@ public final class LogStaging implements Staging {
   @Override
   public void verify() {
     staged.forEach(
-        (id, place) -> {
+        (id, prefix) -> {
           if (events.covers(id)) {
-            events.verify(id, new LogReader(store, place, EvictedBlocks.NONE).state());
+            events.verify(id, new LogReader(store, prefix, EvictedBlocks.NONE).state());
           }
         });
   }
@@ -165,9 +165,9 @@ public final class LogStaging implements Staging {
     batch.deleteRange(Table.CARRIED, CarriedPartitions.from(group), CarriedPartitions.to(group));
     carried.forEach(id -> CarriedPartitions.add(group, id, batch));
     staged.forEach(
-        (id, place) -> {
+        (id, prefix) -> {
           KeyPrefix.of(store, id).clearExceptEvents(batch);
-          new KeyPrefix(place.number(), events.moveIn(place, batch)).move(batch);
+          new KeyPrefix(prefix.number(), events.moveIn(prefix, batch)).move(batch);
         });
     CopyRows.delete(group, batch);
     staged.clear(); // These rows are live now, so clear() must not delete them.

@@ -17,8 +17,8 @@ public final class OffsetRows {
 
   private OffsetRows() {}
 
-  static byte[] key(KeyPrefix place, String group) {
-    return place.key(group.getBytes(StandardCharsets.UTF_8));
+  static byte[] key(KeyPrefix prefix, String group) {
+    return prefix.key(group.getBytes(StandardCharsets.UTF_8));
   }
 
   static String group(byte[] key) {
@@ -30,16 +30,16 @@ public final class OffsetRows {
     return read(view, KeyPrefix.of(view, partition), group);
   }
 
-  static @Nullable OffsetState read(View view, KeyPrefix place, String group) {
-    byte[] row = view.get(Table.COMMITTED_OFFSETS, key(place, group));
-    return row == null ? null : parse(place.partition(), row);
+  static @Nullable OffsetState read(View view, KeyPrefix prefix, String group) {
+    byte[] row = view.get(Table.COMMITTED_OFFSETS, key(prefix, group));
+    return row == null ? null : parse(prefix.partition(), row);
   }
 
   /** All rows of a partition, by consumer group. Without Kafka's metadata, which may be large. */
   public static Map<String, OffsetState> all(View view, PartitionId partition) {
-    KeyPrefix place = KeyPrefix.of(view, partition);
+    KeyPrefix prefix = KeyPrefix.of(view, partition);
     Map<String, OffsetState> all = new TreeMap<>();
-    try (View.Cursor rows = view.scan(Table.COMMITTED_OFFSETS, place.from(), place.to())) {
+    try (View.Cursor rows = view.scan(Table.COMMITTED_OFFSETS, prefix.from(), prefix.to())) {
       while (rows.next()) {
         OffsetState row = parse(partition, rows.value());
         all.put(group(rows.key()), row.hasKafka() ? row.toBuilder().clearKafka().build() : row);
@@ -55,11 +55,11 @@ public final class OffsetRows {
    * @param after the last name of the previous page; empty = the first page
    */
   public static ImportOffsets page(View view, PartitionId partition, String after, int bytesMax) {
-    KeyPrefix place = KeyPrefix.of(view, partition);
+    KeyPrefix prefix = KeyPrefix.of(view, partition);
     ImportOffsets.Builder page = ImportOffsets.newBuilder().setAfterGroup(after);
     int bytes = 0;
     try (View.Cursor rows =
-        view.scan(Table.COMMITTED_OFFSETS, key(place, after + "\0"), place.to())) {
+        view.scan(Table.COMMITTED_OFFSETS, key(prefix, after + "\0"), prefix.to())) {
       while (bytes < bytesMax && rows.next()) {
         OffsetState row = parse(partition, rows.value());
         OffsetState.Builder kept =

@@ -79,10 +79,10 @@ public final class PartitionRaftGroupMachine implements StateMachine {
     this.listener = listener;
     this.openCoordinator = openCoordinator;
     for (PartitionId partition : CarriedPartitions.by(group, store)) {
-      KeyPrefix place = KeyPrefix.of(store, partition);
-      try (View.Cursor rows = store.scan(Table.GROUPS, place.from(), place.to())) {
+      KeyPrefix prefix = KeyPrefix.of(store, partition);
+      try (View.Cursor rows = store.scan(Table.GROUPS, prefix.from(), prefix.to())) {
         if (rows.next()) {
-          coordinators.put(partition, openCoordinator.apply(place));
+          coordinators.put(partition, openCoordinator.apply(prefix));
         }
       }
     }
@@ -232,12 +232,12 @@ public final class PartitionRaftGroupMachine implements StateMachine {
   public void makeVisible() {
     coordinators.values().forEach(StateMachine::makeVisible);
     dropped.forEach(
-        (place, bytes) -> {
-          listener.dropped(place.partition());
+        (prefix, bytes) -> {
+          listener.dropped(prefix.partition());
           if (bytes > 0) {
             // Thousands of tiny partitions are not worth a compaction each.
             long worth = bytes < RECLAIM_BYTES_MIN ? bytes : Long.MAX_VALUE;
-            store.reclaim(Table.EVENTS, place.eventKey(0), place.eventKey(Long.MAX_VALUE), worth);
+            store.reclaim(Table.EVENTS, prefix.eventKey(0), prefix.eventKey(Long.MAX_VALUE), worth);
           }
         });
     dropped.clear();

@@ -50,17 +50,17 @@ final class Producers {
   /** One for the process, because its limit is a part of the heap. */
   private static final RowCache<Key, ProducerState> CACHE = new RowCache<>(CACHED_ROW_BYTES);
 
-  private final KeyPrefix place;
+  private final KeyPrefix prefix;
   // By owner. Only looked up by key, never iterated: its order would differ between two processes.
   private final Map<Long, UserProducers> users = new HashMap<>();
 
-  private Producers(KeyPrefix place) {
-    this.place = place;
+  private Producers(KeyPrefix prefix) {
+    this.prefix = prefix;
   }
 
-  static Producers open(View view, KeyPrefix place) {
-    Producers producers = new Producers(place);
-    try (View.Cursor rows = view.scan(Table.PRODUCER_USERS, producers.key(0), place.to())) {
+  static Producers open(View view, KeyPrefix prefix) {
+    Producers producers = new Producers(prefix);
+    try (View.Cursor rows = view.scan(Table.PRODUCER_USERS, producers.key(0), prefix.to())) {
       while (rows.next()) {
         producers.users.put(
             Keys.number(rows.key(), 1), producers.parse(UserProducers.parser(), rows.value()));
@@ -147,9 +147,9 @@ final class Producers {
 
   /** Checks the next rows, and deletes those of forgotten producers. Then it starts over. */
   private void sweep(long logTimeMs, WriteBatch batch) {
-    byte[] from = batch.get(Table.PRODUCER_USERS, place.from());
+    byte[] from = batch.get(Table.PRODUCER_USERS, prefix.from());
     long next = from == null ? 0 : Keys.number(from, 0);
-    try (View.Cursor rows = batch.scan(Table.PRODUCERS, key(next), place.to())) {
+    try (View.Cursor rows = batch.scan(Table.PRODUCERS, key(next), prefix.to())) {
       for (int i = 0; i < SWEEP_ROWS; i++) {
         if (!rows.next()) {
           next = 0;
@@ -164,7 +164,7 @@ final class Producers {
         }
       }
     }
-    batch.put(Table.PRODUCER_USERS, place.from(), Keys.of(next));
+    batch.put(Table.PRODUCER_USERS, prefix.from(), Keys.of(next));
   }
 
   private UserProducers user(ProducerState state) {
@@ -172,7 +172,7 @@ final class Producers {
   }
 
   private byte[] key(long producerOrOwner) {
-    return Keys.of(place.number(), producerOrOwner);
+    return Keys.of(prefix.number(), producerOrOwner);
   }
 
   private <T> T parse(Parser<T> parser, byte[] row) {
@@ -180,7 +180,7 @@ final class Producers {
       return parser.parseFrom(row);
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException(
-          "a producer's row of " + place.partition() + " cannot be read", e);
+          "a producer's row of " + prefix.partition() + " cannot be read", e);
     }
   }
 

@@ -97,21 +97,21 @@ public final class SavedWork {
 
   /** Applies a page. Returns why it is rejected, or UNSPECIFIED. */
   static ErrorReason restore(
-      ImportWork page, KeyPrefix place, long version, PartitionState log, WriteBatch batch) {
-    OffsetState row = OffsetRows.read(batch, place, page.getGroup());
+      ImportWork page, KeyPrefix prefix, long version, PartitionState log, WriteBatch batch) {
+    OffsetState row = OffsetRows.read(batch, prefix, page.getGroup());
     if (row == null
         || !row.hasWork()
         || row.getWork().getScannedOffset() != page.getFromOffset()
         || page.getEndOffset() > log.getNextOffset()) {
       return ErrorReason.ERROR_REASON_UNSPECIFIED;
     }
-    var changes = new WorkChanges(new WorkRows(batch, place, page.getGroup()), row, log, batch);
+    var changes = new WorkChanges(new WorkRows(batch, prefix, page.getGroup()), row, log, batch);
     try {
       changes.restore(page);
     } catch (FlotillaException invalid) {
       return invalid.reason();
     }
-    byte[] key = OffsetRows.key(place, page.getGroup());
+    byte[] key = OffsetRows.key(prefix, page.getGroup());
     batch.put(Table.COMMITTED_OFFSETS, key, changes.row(version).build().toByteArray());
     return ErrorReason.ERROR_REASON_UNSPECIFIED;
   }

@@ -62,8 +62,8 @@ public final class ScheduleChanges {
   private final ScheduleState.Builder state;
   private final AppendOutcome.Builder outcome = AppendOutcome.newBuilder();
 
-  ScheduleChanges(KeyPrefix place, ScheduleState before, WriteBatch batch) {
-    this.writes = new ScheduleWrites(place, before, batch);
+  ScheduleChanges(KeyPrefix prefix, ScheduleState before, WriteBatch batch) {
+    this.writes = new ScheduleWrites(prefix, before, batch);
     this.state = writes.state;
   }
 

@@ -37,11 +37,11 @@ public final class ScheduleRows {
   private static final int NAME_BYTES = 128;
 
   private final View view;
-  private final KeyPrefix place;
+  private final KeyPrefix prefix;
 
-  ScheduleRows(View view, KeyPrefix place) {
+  ScheduleRows(View view, KeyPrefix prefix) {
     this.view = view;
-    this.place = place;
+    this.prefix = prefix;
   }
 
   /** The approximate size of a partition's rows. */
@@ -58,7 +58,7 @@ public final class ScheduleRows {
   }
 
   byte[] key(int kind, byte[] rest) {
-    return place.key(ByteBuffer.allocate(1 + rest.length).put((byte) kind).put(rest).array());
+    return prefix.key(ByteBuffer.allocate(1 + rest.length).put((byte) kind).put(rest).array());
   }
 
   byte[] key(int kind, ScheduledPlace at) {
@@ -75,7 +75,7 @@ public final class ScheduleRows {
   ScheduledRow indexed(long number) {
     ScheduledRow row = row(number);
     if (row == null) {
-      throw new IllegalStateException(place.partition() + " lacks scheduled event " + number);
+      throw new IllegalStateException(prefix.partition() + " lacks scheduled event " + number);
     }
     return row;
   }
@@ -133,7 +133,7 @@ public final class ScheduleRows {
       return ScheduledRow.parseFrom(row);
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException(
-          "a scheduled event of " + place.partition() + " cannot be read", e);
+          "a scheduled event of " + prefix.partition() + " cannot be read", e);
     }
   }
 }

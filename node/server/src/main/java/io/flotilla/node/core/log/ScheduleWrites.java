@@ -24,8 +24,8 @@ final class ScheduleWrites {
   private boolean firstDueRemoved;
   private boolean firstForgottenRemoved;
 
-  ScheduleWrites(KeyPrefix place, ScheduleState before, WriteBatch batch) {
-    this.rows = new ScheduleRows(batch, place);
+  ScheduleWrites(KeyPrefix prefix, ScheduleState before, WriteBatch batch) {
+    this.rows = new ScheduleRows(batch, prefix);
     this.state = before.toBuilder();
     this.batch = batch;
   }
@@ -34,13 +34,13 @@ final class ScheduleWrites {
     return row.getStage() == ScheduledStage.SCHEDULED_STAGE_WAITING;
   }
 
-  private static ScheduledPlace place(ScheduledRow row) {
+  private static ScheduledPlace prefix(ScheduledRow row) {
     return ScheduleRows.at(
         waits(row) ? row.getDueUnixMs() : row.getForgetUnixMs(), row.getNumber());
   }
 
   private byte[] timeKey(ScheduledRow row) {
-    return rows.key(waits(row) ? ScheduleRows.DUE : ScheduleRows.FORGOTTEN, place(row));
+    return rows.key(waits(row) ? ScheduleRows.DUE : ScheduleRows.FORGOTTEN, prefix(row));
   }
 
   private byte[] nameKey(ScheduledRow row) {
@@ -65,7 +65,7 @@ final class ScheduleWrites {
     batch.put(Table.QUEUES, timeKey(row), NOTHING);
     state.getMarkBuilder().setLastNumber(row.getNumber());
     count(row, 1);
-    ScheduledPlace at = place(row);
+    ScheduledPlace at = prefix(row);
     if (waits(row)) {
       if (!state.hasFirstDue() || ScheduleRows.isBefore(at, state.getFirstDue())) {
         state.setFirstDue(at);

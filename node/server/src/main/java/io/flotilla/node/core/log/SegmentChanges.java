@@ -27,18 +27,18 @@ final class SegmentChanges {
   /** The most segments that a new one may replace. */
   private static final int REPLACED_MAX = 10_000;
 
-  private final KeyPrefix place;
+  private final KeyPrefix prefix;
   private final PartitionState log;
   private final WriteBatch batch;
   private final SegmentRows rows;
   private final BackupProgress.Builder progress;
   private final PartitionState.Builder after;
 
-  SegmentChanges(KeyPrefix place, PartitionState log, WriteBatch batch) {
-    this.place = place;
+  SegmentChanges(KeyPrefix prefix, PartitionState log, WriteBatch batch) {
+    this.prefix = prefix;
     this.log = log;
     this.batch = batch;
-    this.rows = new SegmentRows(batch, place);
+    this.rows = new SegmentRows(batch, prefix);
     this.progress = log.getBackup().toBuilder();
     this.after = log.toBuilder();
   }
@@ -98,7 +98,7 @@ final class SegmentChanges {
     } else {
       progress.clearSegmentBytes();
     }
-    batch.deleteRange(Table.HISTORIES, SegmentRows.key(place, local), place.to());
+    batch.deleteRange(Table.HISTORIES, SegmentRows.key(prefix, local), prefix.to());
     progress.clearCycle().clearClosedRevision().setRun(run).setSavedOffset(local);
   }
 
@@ -113,10 +113,10 @@ final class SegmentChanges {
     if (segment == null || segment.getRandom() != command.getSegment()) {
       return ERROR_REASON_OFFSET_NOT_AVAILABLE;
     }
-    long bytes = new LogPrefix(place, log, batch).evict(segment.getEndOffset());
+    long bytes = new LogPrefix(prefix, log, batch).evict(segment.getEndOffset());
     batch.put(
         Table.HISTORIES,
-        SegmentRows.key(place, segment.getFirstOffset()),
+        SegmentRows.key(prefix, segment.getFirstOffset()),
         segment.toBuilder().setEvictedBytes(bytes).build().toByteArray());
     after
         .setLocalStartOffset(segment.getEndOffset())
@@ -153,7 +153,7 @@ final class SegmentChanges {
           || old.getEvictedBytes() != segment.getEvictedBytes()) {
         return ERROR_REASON_INVALID_ARGUMENT;
       }
-      new LogPrefix(place, log, batch).removeIndex(old.getFirstOffset(), first);
+      new LogPrefix(prefix, log, batch).removeIndex(old.getFirstOffset(), first);
     } else if (segment.getEvictedBytes() != 0) {
       return ERROR_REASON_INVALID_ARGUMENT;
     }
@@ -202,12 +202,12 @@ final class SegmentChanges {
 
   private void put(Segment segment) {
     batch.put(
-        Table.HISTORIES, SegmentRows.key(place, segment.getFirstOffset()), segment.toByteArray());
+        Table.HISTORIES, SegmentRows.key(prefix, segment.getFirstOffset()), segment.toByteArray());
     progress.setSegmentBytes(progress.getSegmentBytes() + segment.getBytes());
   }
 
   private void remove(Segment old) {
-    batch.delete(Table.HISTORIES, SegmentRows.key(place, old.getFirstOffset()));
+    batch.delete(Table.HISTORIES, SegmentRows.key(prefix, old.getFirstOffset()));
     progress.setSegmentBytes(progress.getSegmentBytes() - old.getBytes());
   }
 }

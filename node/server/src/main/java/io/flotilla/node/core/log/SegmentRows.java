@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
  * cover the offsets from the log start to {@code saved_offset}, without a gap or an overlap.
  * Thread-safe.
  */
-public record SegmentRows(View view, KeyPrefix place) {
+public record SegmentRows(View view, KeyPrefix prefix) {
 
-  static byte[] key(KeyPrefix place, long firstOffset) {
-    return Keys.of(place.number(), firstOffset);
+  static byte[] key(KeyPrefix prefix, long firstOffset) {
+    return Keys.of(prefix.number(), firstOffset);
   }
 
   /** The segment that contains an offset; null if there is none. */
@@ -27,7 +27,7 @@ public record SegmentRows(View view, KeyPrefix place) {
       return null;
     }
     try (View.Cursor rows =
-        view.scanBackward(Table.HISTORIES, key(place, 0), key(place, offset + 1))) {
+        view.scanBackward(Table.HISTORIES, key(prefix, 0), key(prefix, offset + 1))) {
       Segment found = rows.next() ? parse(rows.value()) : null;
       return found != null && found.getEndOffset() > offset ? found : null;
     }
@@ -38,8 +38,8 @@ public record SegmentRows(View view, KeyPrefix place) {
     // A backward seek that finds nothing passes all range deletions before it: those of deleted
     // topics, for each empty partition.
     Segment first = from == 0 ? null : at(from);
-    byte[] start = key(place, first == null ? from : first.getFirstOffset());
-    try (View.Cursor rows = view.scan(Table.HISTORIES, start, place.to())) {
+    byte[] start = key(prefix, first == null ? from : first.getFirstOffset());
+    try (View.Cursor rows = view.scan(Table.HISTORIES, start, prefix.to())) {
       boolean more = true;
       while (more && rows.next()) {
         more = visitor.test(parse(rows.value()));
@@ -60,7 +60,7 @@ public record SegmentRows(View view, KeyPrefix place) {
     try {
       return Segment.parseFrom(row);
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a segment of " + place.partition() + " cannot be read", e);
+      throw new IllegalStateException("a segment of " + prefix.partition() + " cannot be read", e);
     }
   }
 }

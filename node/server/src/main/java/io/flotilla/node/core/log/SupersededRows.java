@@ -26,7 +26,7 @@ import java.util.TreeSet;
  */
 final class SupersededRows {
 
-  private final KeyPrefix place;
+  private final KeyPrefix prefix;
   private final WriteBatch batch;
   private final CompactionState.Builder state;
   private final BatchLimits limits;
@@ -42,13 +42,13 @@ final class SupersededRows {
   private long cleanCost;
 
   SupersededRows(
-      KeyPrefix place,
+      KeyPrefix prefix,
       WriteBatch batch,
       CompactionState.Builder state,
       BatchLimits limits,
       ScanStart start) {
     this.start = start;
-    this.place = place;
+    this.prefix = prefix;
     this.batch = batch;
     this.state = state;
     this.limits = limits;
@@ -65,13 +65,13 @@ final class SupersededRows {
   /** Writes the offsets found in this step to the table. */
   void write() {
     if (!found.isEmpty()) {
-      start.added(Keys.of(place.number(), found.firstKey()));
+      start.added(Keys.of(prefix.number(), found.firstKey()));
     }
     found.forEach(
         (base, deltas) ->
             batch.put(
                 Table.SUPERSEDED,
-                Keys.of(place.number(), base, deltas.first()),
+                Keys.of(prefix.number(), base, deltas.first()),
                 SupersededEvents.newBuilder().addAllOffsetDeltas(deltas).build().toByteArray()));
     found.clear();
   }
@@ -83,7 +83,7 @@ final class SupersededRows {
    * @return true if no superseded events remain
    */
   boolean clean(long logStartOffset, long bytesMax) {
-    long id = place.number();
+    long id = prefix.number();
     try (View.Cursor rows = batch.scan(Table.SUPERSEDED, start.key(), Keys.of(id + 1))) {
       boolean more = rows.next();
       while (more) {
@@ -108,18 +108,18 @@ final class SupersededRows {
 
   /** Removes events from one batch. Returns the bytes that this has cost. */
   private int compactBatch(long base, BitSet deltas, long logStartOffset) {
-    byte[] key = place.eventKey(base);
+    byte[] key = prefix.eventKey(base);
     byte[] row = batch.get(Table.EVENTS, key);
     if (row == null) {
       return 0; // Trimmed meanwhile.
     }
-    StoredBatch stored = BatchRows.decode(place.partition(), row);
+    StoredBatch stored = BatchRows.decode(prefix.partition(), row);
     if (BatchOffsets.next(stored) <= logStartOffset) {
       return row.length;
     }
     StoredBatch compacted =
         BatchCompaction.without(stored, offset -> deltas.get((int) (offset - base)), limits);
-    byte[] next = compacted == null ? null : BatchRows.encode(place.partition(), compacted);
+    byte[] next = compacted == null ? null : BatchRows.encode(prefix.partition(), compacted);
     if (next == null) {
       batch.delete(Table.EVENTS, key);
     } else {
@@ -129,7 +129,7 @@ final class SupersededRows {
     removed += stored.getBatch().getEventCount() - kept;
     int freed = row.length - (next == null ? 0 : next.length);
     bytesFreed += freed;
-    new LogMarks(place, batch).freed(base, freed, state);
+    new LogMarks(prefix, batch).freed(base, freed, state);
     return Compaction.cost(stored, row);
   }
 
@@ -138,7 +138,7 @@ final class SupersededRows {
       return SupersededEvents.parseFrom(row).getOffsetDeltasList();
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException(
-          "a row of superseded events of " + place.partition() + " is unreadable", e);
+          "a row of superseded events of " + prefix.partition() + " is unreadable", e);
     }
   }
 

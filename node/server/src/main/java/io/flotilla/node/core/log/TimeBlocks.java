@@ -24,13 +24,13 @@ final class TimeBlocks {
 
   private static final long NONE = -1;
 
-  private final KeyPrefix place;
+  private final KeyPrefix prefix;
   // For each level: the block of the last append, and its maximum timestamp.
   private final long[] blocks = new long[LEVEL_MAX + 1];
   private final long[] maxima = new long[LEVEL_MAX + 1];
 
-  TimeBlocks(KeyPrefix place) {
-    this.place = place;
+  TimeBlocks(KeyPrefix prefix) {
+    this.prefix = prefix;
     Arrays.fill(blocks, NONE);
   }
 
@@ -43,7 +43,7 @@ final class TimeBlocks {
   void appended(long firstOffset, long maxTimestampMs, WriteBatch batch) {
     for (int level = 1; level == 1 || block(level, firstOffset) > 0; level++) {
       long block = block(level, firstOffset);
-      byte[] key = Keys.of(place.number(), level, block);
+      byte[] key = Keys.of(prefix.number(), level, block);
       if (blocks[level] != block) {
         // Offsets only increase, so a block after the cached one has no row yet.
         byte[] row = blocks[level] == NONE ? batch.get(Table.TIMES, key) : null;
@@ -63,8 +63,8 @@ final class TimeBlocks {
    * @param from the start of the batch that contained the previous log start
    * @param to the start of the batch that contains the new log start
    */
-  static void trimmed(KeyPrefix place, long from, long to, WriteBatch batch) {
-    long id = place.number();
+  static void trimmed(KeyPrefix prefix, long from, long to, WriteBatch batch) {
+    long id = prefix.number();
     for (int level = 1; level == 1 || block(level, to) > 0; level++) {
       batch.deleteRange(
           Table.TIMES,

@@ -33,7 +33,7 @@ final class TimeSearch {
 
   private final LogReader log;
   private final View view;
-  private final KeyPrefix place;
+  private final KeyPrefix prefix;
   private final BatchLimits limits;
   private final HeapCharge heap;
 
@@ -45,14 +45,14 @@ final class TimeSearch {
   TimeSearch(
       LogReader log,
       View view,
-      KeyPrefix place,
+      KeyPrefix prefix,
       BatchLimits limits,
       HeapCharge heap,
       long logStart,
       long end) {
     this.log = log;
     this.view = view;
-    this.place = place;
+    this.prefix = prefix;
     this.limits = limits;
     this.heap = heap;
     this.logStart = logStart;
@@ -64,7 +64,7 @@ final class TimeSearch {
       return null;
     }
     wanted = Math.max(timestampMs, 0);
-    firstKept = LogPrefix.firstKept(view, place, log.state(), logStart);
+    firstKept = LogPrefix.firstKept(view, prefix, log.state(), logStart);
     int top = 1;
     while (block(top, end - 1) > 0) {
       top++;
@@ -86,7 +86,7 @@ final class TimeSearch {
         return hit;
       }
     }
-    long id = place.number();
+    long id = prefix.number();
     try (View.Cursor rows =
         view.scan(Table.TIMES, Keys.of(id, below, from), Keys.of(id, below, to))) {
       while (rows.next()) {
@@ -106,7 +106,7 @@ final class TimeSearch {
     long to = Math.min((block + 1) << FAN_OUT_BITS, end);
     while (from < to) {
       long first;
-      try (View.Cursor rows = view.scan(Table.EVENTS, place.eventKey(from), place.eventKey(to))) {
+      try (View.Cursor rows = view.scan(Table.EVENTS, prefix.eventKey(from), prefix.eventKey(to))) {
         boolean more = rows.next();
         PartitionState state = log.state(); // After the scan began: it has all that is local now.
         first = Math.max(from, Math.max(logStart, state.getLogStartOffset()));
@@ -139,7 +139,7 @@ final class TimeSearch {
   private @Nullable TimeHit inBatch(byte[] row) {
     StoredBatch stored;
     try {
-      stored = BatchRows.decode(place.partition(), row);
+      stored = BatchRows.decode(prefix.partition(), row);
     } catch (FlotillaException passedOver) {
       return null; // Its events cannot be delivered either, but later ones can.
     }

@@ -16,11 +16,11 @@ import io.flotilla.proto.state.v1.PartitionState;
  * The producers' timestamps are ignored. Retention by size deletes them if the remaining size is
  * still at least the limit.
  */
-record TrimPoint(View view, KeyPrefix place, PartitionState state, RetentionLimits limits) {
+record TrimPoint(View view, KeyPrefix prefix, PartitionState state, RetentionLimits limits) {
 
   /** Stops at the first mark from the offset {@code enough} on. */
   long find(long start, long enough, long nowMs) {
-    long id = place.number();
+    long id = prefix.number();
     long next = state.getNextOffset();
     long point = start;
     if (limits.keepsAll() || point >= next) {
@@ -28,11 +28,11 @@ record TrimPoint(View view, KeyPrefix place, PartitionState state, RetentionLimi
     }
     CompactionState compaction = state.getCompaction();
     long freed = compaction.getFreedBytes() - compaction.getFreedBeforeMarksBytes();
-    long from = LogPrefix.firstKept(view, place, state, point);
+    long from = LogPrefix.firstKept(view, prefix, state, point);
     try (View.Cursor rows = view.scan(Table.MARKS, Keys.of(id, from), Keys.of(id, next))) {
       while (rows.next()) {
         long offset = Keys.number(rows.key(), 1);
-        LogMark mark = LogMarks.parse(place, rows.value());
+        LogMark mark = LogMarks.parse(prefix, rows.value());
         if (point >= enough || (offset > point && !mayDelete(mark, offset, freed, nowMs))) {
           return point;
         }

@@ -35,16 +35,16 @@ public final class WorkRows {
   private static final byte ATTEMPTS = 1;
 
   private final View view;
-  private final KeyPrefix place;
+  private final KeyPrefix prefix;
   private final byte[] name;
 
   public WorkRows(View view, PartitionId partition, String group) {
     this(view, KeyPrefix.of(view, partition), group);
   }
 
-  WorkRows(View view, KeyPrefix place, String group) {
+  WorkRows(View view, KeyPrefix prefix, String group) {
     this.view = view;
-    this.place = place;
+    this.prefix = prefix;
     this.name = group.getBytes(StandardCharsets.UTF_8);
   }
 
@@ -64,7 +64,7 @@ public final class WorkRows {
   private byte[] key(int kind, long number) {
     ByteBuffer rest = ByteBuffer.allocate(3 + name.length + Long.BYTES);
     rest.put((byte) 0).put((byte) name.length).put(name).put((byte) kind).putLong(number);
-    return place.key(rest.array());
+    return prefix.key(rest.array());
   }
 
   private static long number(byte[] key) {
@@ -149,7 +149,7 @@ public final class WorkRows {
       return parser.parseFrom(row);
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException(
-          "a row of a work group in " + place.partition() + " cannot be read", e);
+          "a row of a work group in " + prefix.partition() + " cannot be read", e);
     }
   }
 

@@ -54,7 +54,7 @@ public final class Groups {
 
   /** Opens the coordinators of a Raft group, without a listener. */
   public static Function<KeyPrefix, StateMachine> in(Store store) {
-    return place -> new ConsumerGroupMachine(place.number(), store, names -> {});
+    return prefix -> new ConsumerGroupMachine(prefix.number(), store, names -> {});
   }
 
   /** Discards all in-memory state. */

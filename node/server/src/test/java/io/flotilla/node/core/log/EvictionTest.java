@@ -138,8 +138,8 @@ class EvictionTest {
 
   private long bytes(Table table) {
     long bytes = 0;
-    KeyPrefix place = KeyPrefix.first(P0);
-    try (View.Cursor rows = tiered.store.scan(table, place.from(), place.to())) {
+    KeyPrefix prefix = KeyPrefix.first(P0);
+    try (View.Cursor rows = tiered.store.scan(table, prefix.from(), prefix.to())) {
       while (rows.next()) {
         bytes += rows.value().length;
       }

@@ -264,9 +264,9 @@ class LogPropertiesTest {
   }
 
   private static List<String> rows(Machine machine, PartitionId partition) {
-    String place = HexFormat.of().toHexDigits(KeyPrefix.first(partition).number());
+    String prefix = HexFormat.of().toHexDigits(KeyPrefix.first(partition).number());
     return StoreRows.of(machine.store, Table.EVENTS).stream()
-        .filter(row -> row.startsWith("EVENTS " + place))
+        .filter(row -> row.startsWith("EVENTS " + prefix))
         .toList();
   }
 }

@@ -43,10 +43,10 @@ class LogStagingTest {
     RowBlock carried = new RowBlock();
     carried.add(Keys.of(id.toLong()), 0, new byte[0]);
     staging.add(Table.CARRIED, 0, ByteString.copyFrom(carried.toBytes()));
-    KeyPrefix place = KeyPrefix.of(peer.store, id);
+    KeyPrefix prefix = KeyPrefix.of(peer.store, id);
     for (Table table : KeyPrefix.TABLES) {
       RowBlock block = new RowBlock();
-      try (View.Cursor rows = peer.store.scan(table, place.from(), place.to())) {
+      try (View.Cursor rows = peer.store.scan(table, prefix.from(), prefix.to())) {
         while (rows.next()) {
           block.add(rows.key(), Long.BYTES, rows.value());
         }

@@ -156,7 +156,7 @@ final class SimCluster {
         group,
         store,
         (partition, start, end) -> {},
-        place -> new ConsumerGroupMachine(place.number(), store, names -> {}));
+        prefix -> new ConsumerGroupMachine(prefix.number(), store, names -> {}));
   }
 
   LogReader reader(PartitionId id) {

@@ -10,21 +10,21 @@ import io.flotilla.node.store.WriteBatch;
 import org.junit.jupiter.api.Test;
 
 /** Tests where a partition's rows are stored, and that it can be rebuilt beside its old rows. */
-class LogPlaceTest {
+class KeyPrefixTest {
 
   private static final PartitionId P = new PartitionId(7, 3);
   private static final PartitionId NEIGHBOUR = new PartitionId(7, 4);
 
   @Test
-  void placesOfDifferentPartitionsNeverOverlap() {
-    KeyPrefix place = KeyPrefix.first(P);
+  void prefixesOfDifferentPartitionsNeverOverlap() {
+    KeyPrefix prefix = KeyPrefix.first(P);
     for (int i = 0; i < 5_000; i++) {
-      assertThat(place.partition()).isEqualTo(P);
-      assertThat(place.number())
+      assertThat(prefix.partition()).isEqualTo(P);
+      assertThat(prefix.number())
           .isGreaterThanOrEqualTo(KeyPrefix.first(P).number())
           .isLessThan(KeyPrefix.first(NEIGHBOUR).number());
-      assertThat(place.next()).isNotEqualTo(place);
-      place = place.next();
+      assertThat(prefix.next()).isNotEqualTo(prefix);
+      prefix = prefix.next();
     }
   }
 
@@ -42,13 +42,13 @@ class LogPlaceTest {
   }
 
   @Test
-  void droppingAPartitionLeavesNoRowInAnyPlaceAndSparesItsNeighbours() {
+  void droppingAPartitionLeavesNoRowUnderAnyPrefixAndSparesItsNeighbours() {
     MemoryStore store = new MemoryStore();
     KeyPrefix moved = KeyPrefix.first(P).next().next();
     try (WriteBatch batch = store.newBatch()) {
-      for (KeyPrefix place :
+      for (KeyPrefix prefix :
           new KeyPrefix[] {KeyPrefix.first(P), moved, KeyPrefix.first(NEIGHBOUR)}) {
-        batch.put(Table.EVENTS, Keys.of(place.number(), 0), new byte[] {1});
+        batch.put(Table.EVENTS, Keys.of(prefix.number(), 0), new byte[] {1});
       }
       moved.move(batch);
       store.commit(batch);

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.Event;
@@ -38,7 +39,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("campaign")
 class CatchUpTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final Duration VERIFY_MAX = Duration.ofMinutes(2);
   private static final int EVENT_BYTES = 5_000;
   private static final int MISSED = 6_000;

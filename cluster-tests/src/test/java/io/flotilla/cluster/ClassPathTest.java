@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Build;
@@ -16,7 +17,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -40,8 +40,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 class ClassPathTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
-
   /** Merging would take seconds longer with these native libraries of other platforms. */
   private static final Pattern FOREIGN =
       Pattern.compile(".*(\\.dll|musl|ppc64|s390x|riscv|linux32).*");

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,7 +26,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -43,7 +43,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 class CommandsTest {
-  private static final Duration SOON = Duration.ofSeconds(30);
   private static final int EVENTS = 900;
   private static final int QUERIES = Integer.getInteger("flotilla.queries", 40);
   private static final int KEYS = 25;

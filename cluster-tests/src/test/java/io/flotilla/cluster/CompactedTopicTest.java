@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -40,7 +41,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Compaction keeps the last event of each key on all replicas, even when a leader is killed. */
 @Tag("long")
 class CompactedTopicTest {
-  private static final Duration SOON = Duration.ofSeconds(90);
   private static final TopicSettings COMPACTED =
       TopicSettings.NONE
           .withCleanup(Cleanup.COMPACT)

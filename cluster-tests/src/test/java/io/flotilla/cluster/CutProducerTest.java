@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.Event;
@@ -30,7 +31,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * A producer loses its connection while publishing. It cannot know what was written, and retries.
  */
 class CutProducerTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final int ROUNDS = 5;
   private static final int EVENTS_PER_ROUND = 200;
   private static final int UNANSWERED = 4;
@@ -105,7 +105,8 @@ class CutProducerTest {
       int end = first + UNANSWERED;
       proxy.halfOpen();
       IntStream.range(first, end).forEach(sequence -> stream.send(batch("cut-raw", sequence)));
-      if (Await.holds(SOON.dividedBy(ROUNDS), () -> highWatermark("cut-raw") == end)) {
+      if (Await.holds(
+          Duration.ofSeconds(60).dividedBy(ROUNDS), () -> highWatermark("cut-raw") == end)) {
         return first;
       }
       proxy.heal();

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
@@ -13,7 +14,6 @@ import io.flotilla.proto.v1.DescribeClusterRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -29,7 +29,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Tag("campaign")
 class DamagedNodeTest {
-  private static final Duration SOON = Duration.ofSeconds(90);
   private static final int SOME = 300;
   private static final long QUIET_MS = 1_000;
 

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.HashMultiset;
@@ -48,10 +49,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** A node with a bad disk or network gives up its leaderships and readers. No other node does. */
 @Tag("long")
 class DegradedNodeTest {
-
   private static final String TOPIC = "orders";
   private static final String QUIET = "quiet";
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final Duration SLOW_SYNC = Duration.ofMillis(500);
   private static final Pattern ELECTED = Pattern.compile("became leader raftGroup=(\\d+)");
 
@@ -329,11 +328,7 @@ class DegradedNodeTest {
         SubscribeRequest.newBuilder()
             .setTopic(QUIET)
             .setStart(Position.newBuilder().setKind(StartFrom.START_FROM_EARLIEST));
-    return cluster
-        .wire(node)
-        .consumer()
-        .withDeadlineAfter(SOON.multipliedBy(2))
-        .subscribe(request.build());
+    return cluster.wire(node).consumer().withDeadlineAfter(SOON).subscribe(request.build());
   }
 
   private static void awaitEvent(Iterator<SubscribeResponse> stream, long offset) {

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
@@ -25,7 +26,6 @@ final class DeposedLeader {
   /** The first server in the list, from which clients get the topology. */
   private static final int HEARD = 1;
 
-  private static final Duration SOON = Duration.ofSeconds(30);
   private static final int SOME = 500;
 
   private DeposedLeader() {}

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -25,7 +26,6 @@ import io.flotilla.proto.v1.PublishBatch;
 import io.flotilla.proto.v1.PublishRequest;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Files;
-import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,7 +38,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("long")
 class DiskFullTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final int SOME = 300;
   private static final long MIB = 1 << 20;
 

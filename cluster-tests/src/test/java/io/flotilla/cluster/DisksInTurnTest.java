@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.Event;
@@ -30,7 +31,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("long")
 class DisksInTurnTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final Duration STOP_MAX = Duration.ofSeconds(45);
   private static final int EVENT_BYTES = 10_000;
   private static final int EVENTS = 600;

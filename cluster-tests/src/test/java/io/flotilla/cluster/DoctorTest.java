@@ -1,12 +1,12 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -16,8 +16,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** {@code flotilla doctor} finds the injected faults, and nothing in a healthy cluster. */
 @Tag("campaign")
 class DoctorTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
-
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3);
 
   private static Script.Result doctor(String servers, String... options) {

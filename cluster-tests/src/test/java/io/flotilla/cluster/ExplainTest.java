@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -26,8 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 class ExplainTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
-
   /** A proxy that does not exist. Nodes and their clients must not use it. */
   private static final List<String> PROXY =
       List.of("-Dhttps.proxyHost=127.0.0.1", "-Dhttps.proxyPort=9", "-Dhttp.nonProxyHosts=nowhere");

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.TestCluster;
@@ -8,7 +9,6 @@ import io.flotilla.cluster.workload.Verdict;
 import io.flotilla.cluster.workload.Workload;
 import io.flotilla.proto.v1.Partition;
 import io.flotilla.proto.v1.Topic;
-import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -16,7 +16,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Five nodes form a cluster. Each partition has replicas on three of them. */
 @Tag("campaign")
 class FiveNodesTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final int SOME = 300;
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(5);

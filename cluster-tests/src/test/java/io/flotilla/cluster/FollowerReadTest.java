@@ -21,7 +21,7 @@ class FollowerReadTest {
   private static final int WAIT_MS = 5_000;
 
   /** Half the heartbeat interval. Followers used to wait for a heartbeat. */
-  private static final Duration SOON = Duration.ofMillis(200);
+  private static final Duration DELAY_MAX = Duration.ofMillis(200);
 
   @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 
@@ -42,7 +42,7 @@ class FollowerReadTest {
     System.out.println(
         "from acknowledged to seen at a follower, in ms: "
             + took.stream().map(Duration::toMillis).toList());
-    assertThat(took.stream().sorted().toList().get(EVENTS / 2)).isLessThan(SOON);
+    assertThat(took.stream().sorted().toList().get(EVENTS / 2)).isLessThan(DELAY_MAX);
   }
 
   private static long publish(Wire wire, String value) {

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,7 +26,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** The harness injects real faults: it really kills and pauses nodes, and cuts connections. */
 @Tag("campaign")
 class HarnessTest {
-  private static final Duration SOON = Duration.ofSeconds(20);
   private static final long SHORT_MILLIS = 1_000;
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(1);

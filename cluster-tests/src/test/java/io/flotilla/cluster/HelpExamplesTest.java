@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -76,8 +77,6 @@ class HelpExamplesTest {
 
   /** Exit codes after SIGTERM: clean shutdown, interrupted, or the JVM's default. */
   private static final Set<Integer> STOPPED = Set.of(0, 130, 143);
-
-  private static final Duration SOON = Duration.ofSeconds(60);
 
   /** For commands that start nodes. They wait up to two minutes themselves. */
   private static final Duration WITHIN = Duration.ofMinutes(4);

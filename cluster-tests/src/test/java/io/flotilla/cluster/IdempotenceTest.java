@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
@@ -12,7 +13,6 @@ import io.flotilla.proto.v1.OpenProducerRequest;
 import io.flotilla.proto.v1.ProducerSession;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResponse;
-import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,8 +21,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Sequences are checked against the log, not a leader's memory. Uses generated stubs only. */
 @Tag("long")
 class IdempotenceTest {
-  private static final Duration SOON = Duration.ofSeconds(30);
-
   @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 
   @Test

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ca.ClusterFile;
@@ -37,7 +38,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("campaign")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class Ipv6Test {
-  private static final Duration SOON = Duration.ofMinutes(1);
   private static ClusterFile keys;
 
   @TempDir static Path folder;
@@ -105,7 +105,7 @@ class Ipv6Test {
     try (Typed joiner = Typed.in(folder, ports, enter + " bash -O failglob join")) {
       Await.until(
           "node 4 is given a replica",
-          SOON.multipliedBy(2),
+          SOON,
           () -> {
             assertThat(joiner.isAlive()).as(joiner::said).isTrue();
             return joiner.said().contains("group added");

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.KafkaBrokers;
@@ -8,7 +9,6 @@ import io.flotilla.cluster.harness.Typed;
 import io.flotilla.node.config.FreePorts;
 import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -20,8 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Kafka clients and operators find the Kafka ports of real processes. */
 @Tag("long")
 class KafkaAddressesTest {
-
-  private static final Duration SOON = Duration.ofMinutes(1);
 
   @TempDir Path folder;
 

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.FlotillaClient;
@@ -24,7 +25,6 @@ class KafkaLeaderLossTest {
   /** The worst case of the availability target. The aim is 2 s. */
   private static final Duration PAUSE_MAX = Duration.ofSeconds(5);
 
-  private static final Duration SOON = Duration.ofSeconds(30);
   private static final Target ORDERS = new Target("orders", 3, 100);
   private static final int SOME = 150;
 

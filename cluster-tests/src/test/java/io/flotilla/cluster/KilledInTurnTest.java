@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
@@ -20,7 +21,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Killed nodes restart undamaged and keep their identity, with busy and with idle partitions. */
 @Tag("campaign")
 class KilledInTurnTest {
-  private static final Duration SOON = Duration.ofSeconds(30);
   private static final Duration CATCH_UP_MAX = Duration.ofSeconds(60);
   private static final int LAG_EVENTS_MAX = 5_000;
   private static final int ROUNDS = 2;

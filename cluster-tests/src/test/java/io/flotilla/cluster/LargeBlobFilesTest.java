@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
@@ -13,7 +14,6 @@ import io.flotilla.node.store.rocks.RocksStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -23,8 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A large store has large blob files. Collecting one must not take the last space of a disk. */
 @Tag("campaign")
 class LargeBlobFilesTest {
-
-  private static final Duration SOON = Duration.ofSeconds(20);
   private static final int MIB = 1 << 20;
   private static final int DELETED = 1;
   private static final int KEPT = 2;

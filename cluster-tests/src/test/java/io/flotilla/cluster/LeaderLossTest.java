@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.check.History;
@@ -15,7 +16,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** The leader of a partition is killed under load, and a new leader takes over immediately. */
 class LeaderLossTest {
   private static final Duration PAUSE_MAX = Duration.ofSeconds(3);
-  private static final Duration SOON = Duration.ofSeconds(30);
   private static final int SOME = 500;
 
   /** Nodes that started seconds ago are busy with class loading and JIT compilation. */

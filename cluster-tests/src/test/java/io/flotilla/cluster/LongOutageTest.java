@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.ClusterOperation;
@@ -16,7 +17,6 @@ import io.flotilla.task.ByteRateLimiter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -34,7 +34,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** A node that was away for longer than the Raft log is kept is sent only what it missed. */
 @Tag("long")
 class LongOutageTest {
-  private static final Duration SOON = Duration.ofMinutes(2);
   private static final long MIB = 1 << 20;
   private static final int EVENTS_A_MIB = 32;
   private static final int AWAY = 3;

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.Event;
@@ -11,7 +12,6 @@ import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicResult;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.TestCluster;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -24,8 +24,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Many topics are created and deleted in a few Raft groups, and no topic loses data. */
 class ManyTopicsTest {
-
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final int GROUPS = 4;
 
   @RegisterExtension

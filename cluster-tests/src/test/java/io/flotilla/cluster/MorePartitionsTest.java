@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.Event;
@@ -36,8 +37,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A topic gets more partitions while programs write and read it. */
 class MorePartitionsTest {
-
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final Duration POLL = Duration.ofMillis(200);
   private static final String TOPIC = "growing";
   private static final int KEYS = 200;

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -22,7 +23,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("campaign")
 class NameMovesTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final String NAME = "three.test";
 
   @RegisterExtension
@@ -60,7 +60,7 @@ class NameMovesTest {
 
     long begun = System.nanoTime();
     cluster.awaitCaughtUp();
-    assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(SOON.dividedBy(2));
+    assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(30));
     cluster.kill(2); // From now on nothing works without node 3.
     publish();
     cluster.awaitMetadataLeader();

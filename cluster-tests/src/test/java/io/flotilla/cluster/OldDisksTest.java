@@ -1,8 +1,8 @@
 package io.flotilla.cluster;
 
-import static io.flotilla.cluster.harness.Deployment.SOON;
 import static io.flotilla.cluster.harness.Deployment.done;
 import static io.flotilla.cluster.harness.Deployment.run;
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.ClusterDescription;

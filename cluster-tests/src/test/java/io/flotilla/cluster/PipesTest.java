@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -21,8 +22,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("long")
 class PipesTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
-
   /** The target is 200 ms. The rest is time for a process to exit on a busy machine. */
   private static final int MILLIS_AFTER_READER_MAX = 3_000;
 

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,7 +13,6 @@ import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.time.Duration;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,7 +21,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** A returning node has no room for all entries that it missed, but most events have expired. */
 @Tag("campaign")
 class ReplayRoomTest {
-  private static final Duration SOON = Duration.ofMinutes(2);
   private static final long MIB = 1 << 20;
 
   @RegisterExtension

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.check.History;
@@ -24,7 +25,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("campaign")
 class RestartInTurnTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final Duration STOP_MAX = Duration.ofSeconds(45);
   private static final int SOME = 500;
   private static final int PARTITIONS = 3;

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -16,7 +17,6 @@ import io.flotilla.proto.types.v1.StartFrom;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.Replica;
 import io.flotilla.proto.v1.SubscribeRequest;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +27,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Retention or a command deletes old events on all replicas alike, and readers are notified. */
 @Tag("long")
 class RetentionTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final ByteString VALUE =
       ByteString.copyFrom(Payloads.incompressible(200_000, 0).event(0).value());
 

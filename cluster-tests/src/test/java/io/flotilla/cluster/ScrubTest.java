@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
@@ -12,7 +13,6 @@ import io.flotilla.cluster.workload.Verdict;
 import io.flotilla.cluster.workload.Workload;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -20,7 +20,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** A disk corrupts events that no client reads. They are found and repaired before one does. */
 @Tag("long")
 class ScrubTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final int SOME = 500;
 
   @RegisterExtension

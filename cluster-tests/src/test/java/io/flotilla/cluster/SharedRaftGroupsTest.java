@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.TestCluster;
@@ -9,7 +10,6 @@ import io.flotilla.cluster.workload.Workload;
 import io.flotilla.proto.v1.DeleteTopicRequest;
 import io.flotilla.proto.v1.DescribeTopicRequest;
 import io.flotilla.proto.v1.Topic;
-import java.time.Duration;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
@@ -19,7 +19,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Partitions of a topic share Raft groups without losing data. */
 @Tag("campaign")
 class SharedRaftGroupsTest {
-  private static final Duration SOON = Duration.ofSeconds(90);
   private static final int PARTITIONS = 30;
   private static final int SHARED = 6;
   private static final int SOME = 500;

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -37,7 +38,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** A single node is a complete cluster for development, and keeps its guarantees. */
 @Tag("long")
 class SingleNodeTest {
-  private static final Duration SOON = Duration.ofSeconds(30);
   private static final int SOME = 500;
 
   private static final int HTTP_PORT = FreePorts.take();

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 class StaleNodeTest {
-  private static final Duration SOON = Duration.ofSeconds(40);
+  private static final Duration IN_TIME = Duration.ofSeconds(40);
   private static final Duration SLOW = Duration.ofHours(2);
   private static final TestCluster cluster = TestCluster.of(3).onNetwork().withClocks();
 
@@ -87,7 +87,7 @@ class StaleNodeTest {
     var replicas = DescribeClusterRequest.newBuilder().setIncludeReplicas(true).build();
     Await.until(
         "the clock has jumped",
-        SOON,
+        IN_TIME,
         () ->
             cluster.wire(1).cluster().describeCluster(replicas).getNodes(2).getClockAheadMs()
                 < -SLOW.toMillis() / 2);
@@ -104,12 +104,12 @@ class StaleNodeTest {
     try (FlotillaClient root = client(cluster.server(1), keys.adminToken("root", Instant.now()))) {
       String anna = root.access().createUser("anna", List.of("admin"), List.of());
       String bruno = root.access().createUser("bruno", List.of("admin"), List.of());
-      Await.until("anna publishes", SOON, () -> status(() -> publish(anna)) == Status.Code.OK);
+      Await.until("anna publishes", IN_TIME, () -> status(() -> publish(anna)) == Status.Code.OK);
       SubscribeRequest.Builder all = SubscribeRequest.newBuilder().setTopic("payroll");
       all.getStartBuilder().setKind(StartFrom.START_FROM_EARLIEST);
       var stream =
           ConsumerServiceGrpc.newBlockingStub(as(anna))
-              .withDeadlineAfter(SOON)
+              .withDeadlineAfter(IN_TIME)
               .subscribe(all.build());
       stream.next();
 
@@ -126,7 +126,7 @@ class StaleNodeTest {
           Producer producer = other.producer()) {
         assertThat(producer.publish("payroll", 0, Event.of("x")))
             .as("clients use other nodes")
-            .succeedsWithin(SOON);
+            .succeedsWithin(IN_TIME);
         other.access().deleteUser("anna");
       }
 
@@ -134,7 +134,7 @@ class StaleNodeTest {
 
       Await.until(
           "node 3 knows that anna is deleted",
-          SOON,
+          IN_TIME,
           () -> {
             Status.Code code = status(() -> publish(anna));
             assertThat(code).isNotEqualTo(Status.Code.OK);

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
@@ -11,7 +12,6 @@ import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.grpc.reflection.v1.ServerReflectionResponse;
 import io.grpc.reflection.v1.ServiceResponse;
 import io.grpc.stub.StreamObserver;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -21,8 +21,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A node has the standard services that gRPC tools expect: health and reflection. */
 class StandardServicesTest {
-  private static final Duration SOON = Duration.ofSeconds(10);
-
   @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 
   @Test

@@ -1,9 +1,10 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
+
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Typed;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -12,8 +13,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A user starts the nodes of a folder by hand, each in its own terminal. */
 @Tag("campaign")
 class UpInTurnTest {
-  private static final Duration SOON = Duration.ofMinutes(2);
-
   @TempDir Path folder;
 
   private Typed up(String options) {

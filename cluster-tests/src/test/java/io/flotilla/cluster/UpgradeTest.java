@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_FEATURE_LEVEL;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -56,7 +57,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 class UpgradeTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final Duration STOP_MAX = Duration.ofSeconds(45);
   private static final int SOME = 100;
   private static final int OLDER = 2;

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
@@ -37,7 +38,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("campaign")
 class VerbsTest {
-  private static final Duration SOON = Duration.ofSeconds(30);
   private static final int SOME = 20;
   private static final ErrorReason DISK_FULL = ErrorReason.ERROR_REASON_DISK_FULL;
 

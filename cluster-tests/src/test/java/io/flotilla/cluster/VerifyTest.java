@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Corruption;
@@ -10,7 +11,6 @@ import io.flotilla.cluster.workload.Seeds;
 import io.flotilla.cluster.workload.Verdict;
 import io.flotilla.cluster.workload.Workload;
 import java.io.IOException;
-import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -18,7 +18,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** An operator verifies that the replicas agree, and the exit code reports the correct result. */
 @Tag("long")
 class VerifyTest {
-  private static final Duration SOON = Duration.ofSeconds(30);
   private static final int SOME = 500;
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3);

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
@@ -18,7 +19,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** A node restarts with an empty disk. Earlier, such a node was rejected permanently. */
 @Tag("campaign")
 class WipedNodeTest {
-  private static final Duration SOON = Duration.ofSeconds(90);
   private static final int SOME = 500;
 
   /** Logs are purged early, so the node needs a rebuild, not only log entries. */

@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -26,7 +27,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("campaign")
 class WrongClockTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final Duration AHEAD = Duration.ofDays(400);
 
   @RegisterExtension

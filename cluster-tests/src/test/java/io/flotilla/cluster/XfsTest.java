@@ -1,5 +1,6 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Feature;
@@ -11,7 +12,6 @@ import io.flotilla.cluster.workload.Workload;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,7 +23,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("campaign")
 class XfsTest {
-  private static final Duration SOON = Duration.ofSeconds(90);
   private static final int SOME = 3_000;
 
   @RegisterExtension

@@ -1,5 +1,6 @@
 package io.flotilla.console;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
@@ -19,7 +20,6 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -30,8 +30,6 @@ import org.junit.jupiter.api.Test;
 
 /** Tests which requests the console serves and which it rejects. Neither needs the cluster. */
 class ConsoleTest {
-
-  private static final Duration SOON = Duration.ofSeconds(20);
   private static final String JSON = "application/json";
 
   private final HttpClient client = HttpClient.newHttpClient();

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.badinput;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -34,7 +35,6 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +64,6 @@ class BadTlsTest {
   private static final int CONNECTIONS_MAX = 100;
   private static final int ROUNDS = 10;
   private static final int LOG_LINES_MAX = 35;
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final String CHECK = "grpc.health.v1.Health/Check";
   private static final String PUBLISH = "flotilla.v1.ProducerService/Publish";
 

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.badinput;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -36,7 +37,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
@@ -57,8 +57,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Valid batches of a few kilobytes that take megabytes later, on a node with a small heap. */
 @Tag("campaign")
 class CostlyBatchesTest {
-
-  private static final Duration SOON = Duration.ofMinutes(3);
 
   @TempDir static Path folder;
   private static SecuredNode node;

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.campaign;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.Admin;
@@ -16,7 +17,6 @@ import io.flotilla.cluster.workload.Verdict;
 import io.flotilla.cluster.workload.Workload;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Random;
@@ -30,7 +30,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("campaign")
 class CancelledDrainTest {
-  private static final Duration SOON = Duration.ofMinutes(2);
   private static final int SOME = 500;
   private static final int LARGE_WRITER = 99;
   private static final int LARGE_EVENTS = 50;

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.campaign;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.Cleanup;
@@ -34,7 +35,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("campaign")
 class FailPointsTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final int KILLED = 137;
   private static final int PASSES_MAX = 30;
   private static final int SOME = 100;

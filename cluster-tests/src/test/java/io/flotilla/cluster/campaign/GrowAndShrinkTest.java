@@ -1,5 +1,6 @@
 package io.flotilla.cluster.campaign;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cli.bench.Percentiles;
@@ -11,7 +12,6 @@ import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.FullLoad;
 import io.flotilla.cluster.workload.Seeds;
 import io.flotilla.cluster.workload.Target;
-import java.time.Duration;
 import java.util.List;
 import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.Tag;
@@ -25,7 +25,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("campaign")
 class GrowAndShrinkTest {
-  private static final Duration SOON = Duration.ofMinutes(3);
   private static final Target ORDERS =
       new Target("orders", 4, Long.getLong("flotilla.pause-ms", 100));
   private static final int SOME = 1_000;

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.campaign;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.FlotillaClient;
@@ -13,7 +14,6 @@ import io.flotilla.cluster.workload.Verdict;
 import io.flotilla.cluster.workload.Workload;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -28,7 +28,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("campaign")
 class MovePointsTest {
-  private static final Duration SOON = Duration.ofMinutes(2);
   private static final int KILLED = 137;
   private static final int SOME = 100;
   private static final List<FailPoint> POINTS =

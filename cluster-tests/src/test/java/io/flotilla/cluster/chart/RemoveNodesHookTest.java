@@ -1,5 +1,6 @@
 package io.flotilla.cluster.chart;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
@@ -16,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("campaign")
 class RemoveNodesHookTest {
-  private static final Duration SOON = Duration.ofMinutes(2);
   private static final int SOME = 500;
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3);

@@ -1,6 +1,7 @@
 package io.flotilla.cluster.chart;
 
 import static io.flotilla.cluster.chart.Chart.only;
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -20,7 +21,6 @@ import io.flotilla.proto.v1.PublishRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,7 +37,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("container")
 class RenderedPodsTest {
-  private static final Duration SOON = Duration.ofMinutes(2);
   private static final int PODS = 3;
   private static final int GRPC = 9095;
 

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.console;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
@@ -55,7 +56,6 @@ class ConsoleTest {
   private static final Path PICTURES = NodeProcess.home().resolve("cluster-tests/target/console");
   private static final Duration INSTALL_MAX = Duration.ofMinutes(3);
   private static final Duration RUN_MAX = Duration.ofMinutes(9);
-  private static final Duration SOON = Duration.ofSeconds(30);
   private static final int NODES = 3;
   private static final int MANY = 1_000;
 

@@ -1,12 +1,12 @@
 package io.flotilla.cluster.container;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.Tools;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,8 +15,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The parts of {@code docker/compose.yaml} agree; {@link ComposeTest} starts it. */
 class ComposeFilesTest {
-  private static final Duration SOON = Duration.ofSeconds(30);
-
   @Test
   void theShippedFilesAreConsistent() {
     assertThat(new ComposeFiles(Map.of()).faults()).isEmpty();

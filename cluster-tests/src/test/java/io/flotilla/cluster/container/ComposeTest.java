@@ -1,5 +1,6 @@
 package io.flotilla.cluster.container;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -23,7 +24,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +46,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("container")
 class ComposeTest {
-  private static final Duration SOON = Duration.ofMinutes(2);
   private static final List<String> NODES = List.of("flotilla-1", "flotilla-2", "flotilla-3");
 
   @TempDir Path folder;

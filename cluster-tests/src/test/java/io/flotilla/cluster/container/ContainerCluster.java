@@ -1,5 +1,7 @@
 package io.flotilla.cluster.container;
 
+import static io.flotilla.junit.Timeouts.SOON;
+
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.async.ResultCallback;
 import com.github.dockerjava.api.command.InspectContainerResponse;
@@ -17,7 +19,6 @@ import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.flotilla.proto.v1.Replica;
 import io.flotilla.proto.v1.ReplicaRole;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,9 +42,6 @@ final class ContainerCluster
     implements BeforeAllCallback, AfterTestExecutionCallback, AfterAllCallback {
 
   static final int SIZE = 3;
-
-  /** Time for a container to get healthy, an election, or a rebuild on a slow machine. */
-  static final Duration SOON = Duration.ofMinutes(2);
 
   private static final String DATA = "/var/lib/flotilla";
   private static final long MEMORY = 1L << 30;

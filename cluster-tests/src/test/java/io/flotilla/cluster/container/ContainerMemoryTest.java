@@ -1,5 +1,6 @@
 package io.flotilla.cluster.container;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.Event;
@@ -8,7 +9,6 @@ import io.flotilla.client.NewTopic;
 import io.flotilla.client.Position;
 import io.flotilla.client.Producer;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +27,6 @@ import org.testcontainers.utility.DockerImageName;
 @Tag("container")
 @Tag("campaign")
 class ContainerMemoryTest {
-  private static final Duration SOON = Duration.ofMinutes(2);
   private static final int GRPC = 9095;
   private static final long MIB = 1 << 20;
   private static final int AT_REST_MAX = 300;

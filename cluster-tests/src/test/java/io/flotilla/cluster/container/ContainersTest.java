@@ -1,5 +1,6 @@
 package io.flotilla.cluster.container;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.FlotillaClient;
@@ -10,7 +11,6 @@ import io.flotilla.cluster.harness.Night;
 import io.flotilla.cluster.workload.ReplicaDump;
 import io.flotilla.cluster.workload.Seeds;
 import io.flotilla.cluster.workload.Workload;
-import java.time.Duration;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,7 +19,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** A cluster of containers from the image keeps its guarantees, whatever Docker does to them. */
 @Tag("container")
 class ContainersTest {
-  private static final Duration SOON = ContainerCluster.SOON;
   private static final int SOME = 300;
 
   @RegisterExtension static final ContainerCluster cluster = new ContainerCluster();

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.container;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.Event;
@@ -18,7 +19,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.time.Duration;
 import java.util.HexFormat;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -34,7 +34,6 @@ class DevContainerTest {
   private static final int GRPC = 9095;
   private static final int KAFKA = 9092;
   private static final int HTTP = 9096;
-  private static final Duration SOON = Duration.ofMinutes(1);
 
   private static final GenericContainer<?> container =
       new GenericContainer<>(DockerImageName.parse(DockerNetwork.IMAGE))

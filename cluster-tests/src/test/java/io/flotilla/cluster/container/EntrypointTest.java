@@ -1,5 +1,6 @@
 package io.flotilla.cluster.container;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
@@ -9,7 +10,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,7 +21,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  * container's root. Also tests {@code docker/health}.
  */
 class EntrypointTest {
-  private static final Duration SOON = Duration.ofSeconds(20);
   private static final long MIB = 1 << 20;
   private static final String UNLIMITED = "9223372036854771712";
 

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.container;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Script;
@@ -7,7 +8,6 @@ import io.flotilla.cluster.harness.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.jar.JarFile;
@@ -26,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("container")
 @Tag("campaign")
 class StagingTest {
-  private static final Duration SOON = Duration.ofMinutes(3);
   private static final Path ROOT = ComposeFiles.ROOT;
   private static final Pattern LIBRARY = Pattern.compile(".*\\.(so|a|dll|dylib|jnilib)");
 

@@ -1,5 +1,7 @@
 package io.flotilla.cluster.ecosystem;
 
+import static io.flotilla.junit.Timeouts.SOON;
+
 import io.flotilla.cluster.harness.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -95,8 +97,7 @@ record Clients(Map<String, Object> settings) {
   }
 
   static List<TopicPartition> assign(KafkaConsumer<String, String> consumer, String topic) {
-    Await.until(
-        "there is a topic " + topic, Programs.SOON, () -> consumer.listTopics().containsKey(topic));
+    Await.until("there is a topic " + topic, SOON, () -> consumer.listTopics().containsKey(topic));
     List<TopicPartition> partitions =
         consumer.partitionsFor(topic).stream()
             .map(each -> new TopicPartition(topic, each.partition()))
@@ -110,7 +111,7 @@ record Clients(Map<String, Object> settings) {
       KafkaConsumer<String, String> consumer,
       Predicate<List<ConsumerRecord<String, String>>> enough) {
     List<ConsumerRecord<String, String>> read = new ArrayList<>();
-    long deadline = System.nanoTime() + Programs.SOON.toNanos();
+    long deadline = System.nanoTime() + SOON.toNanos();
     while (!enough.test(read)) {
       if (System.nanoTime() - deadline > 0) {
         throw new AssertionError(

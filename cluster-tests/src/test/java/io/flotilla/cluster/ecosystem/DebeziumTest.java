@@ -1,6 +1,6 @@
 package io.flotilla.cluster.ecosystem;
 
-import static io.flotilla.cluster.ecosystem.Programs.SOON;
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -29,7 +29,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Kafka Connect in distributed mode keeps its state in Flotilla, and runs Debezium. */
 @Tag("campaign")
 class DebeziumTest {
-
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final String TOPIC = "shop.public.customers";
 

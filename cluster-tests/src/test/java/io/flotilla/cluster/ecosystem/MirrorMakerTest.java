@@ -1,6 +1,6 @@
 package io.flotilla.cluster.ecosystem;
 
-import static io.flotilla.cluster.ecosystem.Programs.SOON;
+import static io.flotilla.junit.Timeouts.SOON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -36,7 +36,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Runs the configuration and the commands of docs/kafka/migrate.md against a real Kafka. */
 @Tag("campaign")
 class MirrorMakerTest {
-
   private static final int PARTITIONS = 3;
   private static final Pattern BLOCK = Pattern.compile("(?s)```\\w+\n(.*?)```");
   private static final Pattern END = Pattern.compile("(?m)^orders:(\\d+):(\\d+)$");

@@ -1,6 +1,6 @@
 package io.flotilla.cluster.ecosystem;
 
-import static io.flotilla.cluster.ecosystem.Programs.SOON;
+import static io.flotilla.junit.Timeouts.SOON;
 
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.Tools;

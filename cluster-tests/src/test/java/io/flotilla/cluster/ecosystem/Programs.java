@@ -1,5 +1,6 @@
 package io.flotilla.cluster.ecosystem;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.KafkaLogging;
@@ -9,7 +10,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -27,8 +27,6 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * still runs. After a failure, it prints the end of each output first. Not thread-safe.
  */
 final class Programs implements BeforeEachCallback, AfterEachCallback {
-
-  static final Duration SOON = Duration.ofMinutes(2);
 
   private static final int LINES_SHOWN = 60;
   private static final String JAVA =

@@ -1,6 +1,6 @@
 package io.flotilla.cluster.ecosystem;
 
-import static io.flotilla.cluster.ecosystem.Programs.SOON;
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
@@ -15,7 +15,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Spring Kafka, with the program in {@code cluster-tests/src/test/kafka/spring}. */
 @Tag("campaign")
 class SpringTest {
-
   @RegisterExtension static final TestCluster cluster = TestCluster.of(1).withKafka();
   @RegisterExtension final Programs programs = new Programs();
 

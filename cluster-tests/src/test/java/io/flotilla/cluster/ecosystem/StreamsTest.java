@@ -1,6 +1,6 @@
 package io.flotilla.cluster.ecosystem;
 
-import static io.flotilla.cluster.ecosystem.Programs.SOON;
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
@@ -24,7 +24,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Kafka Streams, with the program in {@code cluster-tests/src/test/kafka/streams}. */
 @Tag("campaign")
 class StreamsTest {
-
   private static final int WORDS = 50;
   private static final int ROUND = 40;
   private static final Pattern RESTORED = Pattern.compile("(?m)^restored counts (\\d+)$");

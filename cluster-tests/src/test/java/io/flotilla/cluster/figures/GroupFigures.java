@@ -1,5 +1,7 @@
 package io.flotilla.cluster.figures;
 
+import static io.flotilla.junit.Timeouts.SOON;
+
 import io.flotilla.cli.bench.Cost;
 import io.flotilla.cli.bench.LoadGenerator;
 import io.flotilla.cli.bench.LoadGenerator.Plan;
@@ -14,7 +16,6 @@ import io.flotilla.proto.v1.GroupState;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -29,7 +30,6 @@ final class GroupFigures {
   private static final int MEMBERS = Integer.getInteger("figures.members", 1_000);
   private static final int PARTITIONS = 60;
   private static final int CHANNELS_A_NODE = 8;
-  private static final Duration SOON = Duration.ofMinutes(3);
   private static final int REST_SECONDS = 20;
   private static final int WORK_SECONDS = 20;
 

@@ -1,5 +1,7 @@
 package io.flotilla.cluster.figures;
 
+import static io.flotilla.junit.Timeouts.SOON;
+
 import io.flotilla.cli.bench.Cost;
 import io.flotilla.cli.bench.Processes;
 import io.flotilla.cluster.harness.Await;
@@ -16,7 +18,6 @@ import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -32,7 +33,6 @@ final class IdleFigures {
   private static final int CHANNELS_A_NODE = 40;
   private static final int REST_SECONDS = 20;
   private static final int OPENING_MAX = 200;
-  private static final Duration SOON = Duration.ofMinutes(3);
 
   private final TestCluster cluster;
 

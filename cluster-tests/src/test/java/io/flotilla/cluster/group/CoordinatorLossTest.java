@@ -1,5 +1,6 @@
 package io.flotilla.cluster.group;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,7 +14,6 @@ import io.flotilla.proto.v1.FetchOffsetsRequest;
 import io.flotilla.proto.v1.FetchOffsetsResponse;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
@@ -27,7 +27,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("campaign")
 class CoordinatorLossTest {
   private static final int PARTITIONS = 6;
-  private static final Duration SOON = Duration.ofSeconds(60);
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3);
 

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.group;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.Event;
@@ -27,7 +28,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests the expiry of unused consumer groups and their offsets. */
 @Tag("long")
 class GroupExpiryTest {
-  private static final Duration SOON = Duration.ofSeconds(30);
   private static final Duration USED = Duration.ofSeconds(8);
 
   @RegisterExtension

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.group;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -29,8 +30,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * more.
  */
 class GroupPlacesTest {
-  private static final Duration SOON = Duration.ofSeconds(30);
-
   @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 
   private static @Nullable FlotillaClient client;

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.group;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,7 +23,6 @@ import io.flotilla.proto.v1.OffsetCommit;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.ResetGroupRequest;
 import io.flotilla.proto.v1.ResetGroupResponse;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -30,7 +30,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the lifecycle of a consumer group, with generated stubs through any node. */
 class GroupTest {
-  private static final Duration SOON = Duration.ofSeconds(30);
   private static final int PARTITIONS = 4;
 
   @RegisterExtension static final TestCluster cluster = TestCluster.shared();

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.group;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.FlotillaClient;
@@ -23,8 +24,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** A member is out of the group when {@code close} returns, whatever happens meanwhile. */
 @Tag("long")
 class LeavingMembersTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
-
   /** Long enough that no member times out during a test. */
   private static final Duration SESSION = Duration.ofMinutes(30);
 

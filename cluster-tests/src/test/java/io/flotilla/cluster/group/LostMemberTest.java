@@ -1,5 +1,6 @@
 package io.flotilla.cluster.group;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
@@ -22,7 +23,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class LostMemberTest {
   private static final int PARTITIONS = 6;
   private static final int SOME = 100;
-  private static final Duration SOON = Duration.ofSeconds(30);
   private static final Duration ASKED_AND_SILENT_MAX = Duration.ofSeconds(22);
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3);

@@ -1,11 +1,11 @@
 package io.flotilla.cluster.group;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.Seeds;
 import io.flotilla.cluster.workload.Workload;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -18,7 +18,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class RebalanceTest {
   private static final int PARTITIONS = 12;
   private static final int CHANGES = 6;
-  private static final Duration SOON = Duration.ofSeconds(60);
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3);
 

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.group;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -17,7 +18,6 @@ import io.flotilla.proto.v1.EventPosition;
 import io.flotilla.proto.v1.JoinGroup;
 import io.flotilla.proto.v1.PublishRequest;
 import io.grpc.stub.StreamObserver;
-import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
@@ -34,7 +34,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class RelayedGroupTest {
   private static final String TOPIC = "groups-relayed";
-  private static final Duration SOON = Duration.ofSeconds(30);
   private static final int BATCHES = 3;
   private static final int BATCH_EVENTS = 2_500;
 

@@ -1,11 +1,11 @@
 package io.flotilla.cluster.group;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.proto.v1.DescribeGroupRequest;
-import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -17,8 +17,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("campaign")
 class ReturningCoordinatorTest {
-  private static final Duration SOON = Duration.ofSeconds(90);
-
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3);
 
   @Test

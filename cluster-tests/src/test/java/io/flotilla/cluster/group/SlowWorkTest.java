@@ -1,5 +1,6 @@
 package io.flotilla.cluster.group;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -17,7 +18,6 @@ import io.flotilla.proto.v1.JoinGroup;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.Revoked;
 import io.grpc.stub.StreamObserver;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +29,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("long")
 class SlowWorkTest {
   private static final String TOPIC = "groups-slow";
-  private static final Duration SOON = Duration.ofSeconds(30);
 
   @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 

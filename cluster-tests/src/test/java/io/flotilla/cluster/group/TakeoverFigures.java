@@ -1,8 +1,9 @@
 package io.flotilla.cluster.group;
 
+import static io.flotilla.junit.Timeouts.SOON;
+
 import io.flotilla.cli.bench.Spread;
 import io.flotilla.cluster.harness.TestCluster;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -13,7 +14,6 @@ import java.util.List;
 public final class TakeoverFigures {
   private static final int PARTITIONS = 6;
   private static final int TIMES = 7;
-  private static final Duration SOON = Duration.ofSeconds(60);
 
   private TakeoverFigures() {}
 

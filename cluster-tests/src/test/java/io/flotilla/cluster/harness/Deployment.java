@@ -1,5 +1,6 @@
 package io.flotilla.cluster.harness;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cli.Main;
@@ -14,7 +15,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +26,6 @@ import java.util.stream.IntStream;
  * them with the command line. Confined to the test's thread.
  */
 public final class Deployment implements AutoCloseable {
-  public static final Duration SOON = Duration.ofMinutes(2);
   private static final int NODES = 5;
   private static final int FOUNDERS = 3;
 

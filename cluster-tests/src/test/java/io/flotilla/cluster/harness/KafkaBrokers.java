@@ -1,17 +1,15 @@
 package io.flotilla.cluster.harness;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 
 /** Checks what Kafka's Java client is told about the nodes. */
 public final class KafkaBrokers {
-
-  private static final Duration SOON = Duration.ofMinutes(1);
 
   private KafkaBrokers() {}
 

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.harness;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.Admin;
@@ -13,8 +14,6 @@ import java.util.List;
  * the test's thread.
  */
 public final class Membership {
-  private static final Duration SOON = Duration.ofMinutes(2);
-
   private final TestCluster cluster;
   private final Admin admin;
 

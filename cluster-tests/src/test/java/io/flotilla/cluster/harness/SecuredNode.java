@@ -1,5 +1,7 @@
 package io.flotilla.cluster.harness;
 
+import static io.flotilla.junit.Timeouts.SOON;
+
 import io.flotilla.ca.ClusterFile;
 import io.flotilla.client.FlotillaClient;
 import io.grpc.Grpc;
@@ -26,7 +28,6 @@ import java.util.Map;
  */
 public record SecuredNode(String server, Path clusterFile, Path ca, Typed process)
     implements AutoCloseable {
-  private static final Duration SOON = Duration.ofMinutes(1);
 
   /** The first command in a clone runs Maven. */
   private static final Duration BUILD_MAX = Duration.ofMinutes(5);

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.install;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.NodeProcess;
@@ -8,7 +9,6 @@ import io.flotilla.cluster.harness.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -25,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 class InstallTest {
-  private static final Duration SOON = Duration.ofMinutes(3);
   private static final Path ROOT = NodeProcess.home();
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.languages;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -179,7 +180,7 @@ class OtherLanguagesTest {
 
     try (Worker worker = new Worker(project, secured.server(), "any")) {
       await()
-          .atMost(Worker.SOON)
+          .atMost(SOON)
           .untilAsserted(
               () ->
                   assertThat(worker.log())

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.languages;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -7,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 
 /**
@@ -16,7 +16,6 @@ import java.util.List;
  */
 final class Worker implements AutoCloseable {
   static final String GROUP = "workers";
-  static final Duration SOON = Duration.ofSeconds(60);
 
   final String topic;
   private final Path log;

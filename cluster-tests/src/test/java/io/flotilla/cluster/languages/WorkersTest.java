@@ -1,6 +1,6 @@
 package io.flotilla.cluster.languages;
 
-import static io.flotilla.cluster.languages.Worker.SOON;
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -98,7 +98,7 @@ class WorkersTest {
       }
       for (Worker worker : workers) {
         await() // Newer versions of gRPC take a minute.
-            .atMost(SOON.multipliedBy(3))
+            .atMost(SOON)
             .until(() -> jobs(worker).contains("2 job"));
       }
     } finally {

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.monitoring;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Script;
@@ -7,7 +8,6 @@ import io.flotilla.cluster.harness.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -15,8 +15,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests alerts that take hours to fire. Prometheus' own tool evaluates them on synthetic series.
  */
 class AlertRulesTest {
-  private static final Duration SOON = Duration.ofMinutes(1);
-
   @TempDir Path folder;
 
   /**

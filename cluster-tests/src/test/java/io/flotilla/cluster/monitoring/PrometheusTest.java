@@ -1,5 +1,6 @@
 package io.flotilla.cluster.monitoring;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -41,7 +42,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class PrometheusTest {
   private static final int NODES = 3;
-  private static final Duration SOON = Duration.ofSeconds(60);
 
   /** The rule waits for a minute. */
   private static final Duration PAGED_WITHIN = Duration.ofMinutes(3);

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.monitoring;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,7 +12,6 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -29,7 +29,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("long")
 class ShippedMonitoringTest {
   private static final Path DOCS = Shipped.FOLDER.resolve("../../docs");
-  private static final Duration SOON = Duration.ofSeconds(60);
 
   /** What Prometheus adds itself. */
   private static final Set<String> OF_PROMETHEUS = Set.of("job", "instance");

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.monitoring;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
@@ -7,7 +8,6 @@ import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.proto.types.v1.ReceivedEvent;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.FetchResponse;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -18,7 +18,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Metrics are correct: each value matches what the test did, and each limit is respected. */
 @Tag("long")
 class TrueNumbersTest {
-  private static final Duration SOON = Duration.ofSeconds(30);
   private static final int SERIES_MAX = 2_500;
 
   @RegisterExtension

@@ -1,5 +1,6 @@
 package io.flotilla.node.broker;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -57,7 +58,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Uses a secured node as a second listener would: through its broker alone. */
 class BrokerTest {
-
   /** For each entry method, a request that needs a permission, if the empty request needs none. */
   private static final Map<String, String> REQUESTS =
       Map.of(
@@ -221,7 +221,7 @@ class BrokerTest {
         DirectCall.parse(SubscribeRequest.class, "topic: 't' start { kind: START_FROM_EARLIEST }");
     try (DirectCall call = new DirectCall(broker, dan, request)) {
       broker.read().subscribe(call.admission, request, call.stream());
-      await().atMost(DirectCall.SOON).until(() -> !call.responses.isEmpty());
+      await().atMost(SOON).until(() -> !call.responses.isEmpty());
 
       admin.access().lockUser("dan", true);
 
@@ -251,7 +251,7 @@ class BrokerTest {
       publishing.deliver(batches, batch);
 
       await()
-          .atMost(DirectCall.SOON)
+          .atMost(SOON)
           .until(() -> !fetching.responses.isEmpty() && publishing.responses.size() > 1);
       assertThat(List.of(subscribing, fetching, publishing))
           .allSatisfy(call -> assertThat(call.kept).isNotEmpty());
@@ -270,7 +270,7 @@ class BrokerTest {
       call.deliver(batches, DirectCall.parse(PublishStreamRequest.class, "open {}"));
       call.deliver(batches, batch);
 
-      await().atMost(DirectCall.SOON).until(() -> call.responses.size() > 1);
+      await().atMost(SOON).until(() -> call.responses.size() > 1);
       assertThat(call.kept).anyMatch(kept -> kept.getNow(null) instanceof Ack);
     }
   }
@@ -283,7 +283,7 @@ class BrokerTest {
       var context = new RequestContext(Caller.ANYBODY, "", false, now, () -> false, null, call);
       CompletableFuture<Message> work = new CompletableFuture<>();
 
-      await().atMost(DirectCall.SOON).until(context.inTime(work)::isCompletedExceptionally);
+      await().atMost(SOON).until(context.inTime(work)::isCompletedExceptionally);
 
       assertThat(call.kept).singleElement().matches(kept -> !kept.isDone());
       work.cancel(false);
@@ -357,9 +357,7 @@ class BrokerTest {
         DirectCall.await((CompletableFuture<?>) entry.invoke(api, call.admission, request));
         return ErrorReason.ERROR_REASON_UNSPECIFIED;
       }
-      await()
-          .atMost(DirectCall.SOON)
-          .until(() -> call.closed.isDone() || !call.responses.isEmpty());
+      await().atMost(SOON).until(() -> call.closed.isDone() || !call.responses.isEmpty());
       if (call.responses.isEmpty()) {
         DirectCall.await(call.closed);
       } else if (call.responses.get(0) instanceof FetchStreamResponse fetched) {

@@ -1,5 +1,6 @@
 package io.flotilla.node.broker;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.Uninterruptibles;
@@ -27,9 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One call to a broker, as a listener makes it, but without a socket or gRPC. Thread-safe. */
 final class DirectCall extends HeldCall implements ResponseStream<Message>, AutoCloseable {
-
   static final String HOST = "203.0.113.7";
-  static final Duration SOON = Duration.ofSeconds(60);
 
   final List<Message> responses = new CopyOnWriteArrayList<>();
 

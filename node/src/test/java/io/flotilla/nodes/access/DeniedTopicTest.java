@@ -1,5 +1,6 @@
 package io.flotilla.nodes.access;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -45,8 +46,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 @Timeout(120)
 class DeniedTopicTest {
-
-  private static final Duration SOON = Duration.ofSeconds(30);
   private static final Duration POLL = Duration.ofMillis(50);
   private static final AccessRule ANY_GROUP =
       new AccessRule(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, "*", false);
@@ -72,7 +71,10 @@ class DeniedTopicTest {
   }
 
   private static GroupOptions.Builder options(String group) {
-    return GroupOptions.builder().group(group).from(StartPosition.earliest()).sessionTimeout(SOON);
+    return GroupOptions.builder()
+        .group(group)
+        .from(StartPosition.earliest())
+        .sessionTimeout(Duration.ofSeconds(30));
   }
 
   private static void awaitPartitions(GroupConsumer member, int count) {

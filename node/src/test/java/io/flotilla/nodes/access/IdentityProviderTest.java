@@ -1,5 +1,6 @@
 package io.flotilla.nodes.access;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -70,8 +71,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A node accepts tokens from an OpenID Connect provider and from Kubernetes. */
 @Tag("long")
 class IdentityProviderTest {
-
-  private static final Duration SOON = Duration.ofMinutes(1);
   private static final String KUBERNETES = "https://kubernetes.default.svc.cluster.local";
   private static final String DISCOVERY = "/.well-known/openid-configuration";
   private static final int KAFKA_PORT = FreePorts.take();

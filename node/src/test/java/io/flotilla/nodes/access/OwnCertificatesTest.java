@@ -1,5 +1,6 @@
 package io.flotilla.nodes.access;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -46,8 +47,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Three nodes have a certificate from a company's CA. Users have certificates from another CA. */
 @Tag("long")
 class OwnCertificatesTest {
-
-  private static final Duration SOON = Duration.ofMinutes(1);
   private static final String NODE = "node.orders.flotilla";
 
   @TempDir static Path folder;

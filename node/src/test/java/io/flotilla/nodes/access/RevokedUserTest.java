@@ -1,5 +1,6 @@
 package io.flotilla.nodes.access;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,7 +11,6 @@ import io.flotilla.proto.v1.AccessServiceGrpc;
 import io.flotilla.proto.v1.AlterUserRequest;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -22,8 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** An administrator takes a user's access away, while that user has calls in flight. */
 class RevokedUserTest {
-
-  private static final Duration SOON = Duration.ofMinutes(1);
   private static final int IN_FLIGHT = 8;
 
   @TempDir static Path folder;

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.access;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -31,7 +32,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -41,8 +41,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A cluster is secured, and gets another CA, while programs publish and read. */
 @Tag("long")
 class SecureInTurnTest {
-
-  private static final Duration SOON = Duration.ofMinutes(1);
   private static final Map<String, String> OPEN = Map.of("security.cluster-file", "");
   private static final Map<String, String> OBSERVE = Map.of("security.mode", "observe");
   private static final Map<String, String> ENFORCE = Map.of();

@@ -52,7 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SecuredClusterTest {
 
   /** The timeout for changes to reach open streams. */
-  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final Duration IN_TIME = Duration.ofSeconds(30);
 
   /** The guaranteed time within which a rule change reaches open streams. */
   private static final Duration PROMISED = Duration.ofSeconds(5);
@@ -147,8 +147,8 @@ class SecuredClusterTest {
           Subscriber subscriber = mailer.subscribe(all);
           GroupConsumer member = mailer.join(mailers)) {
         producer.publish("orders", Event.of("k", "first")).join();
-        await().atMost(SOON).until(() -> !subscriber.poll(Duration.ofMillis(100)).isEmpty());
-        await().atMost(SOON).until(() -> !member.poll(Duration.ofMillis(100)).isEmpty());
+        await().atMost(IN_TIME).until(() -> !subscriber.poll(Duration.ofMillis(100)).isEmpty());
+        await().atMost(IN_TIME).until(() -> !member.poll(Duration.ofMillis(100)).isEmpty());
 
         admin.access().changeRules("mailer", List.of(), rules);
 
@@ -186,7 +186,7 @@ class SecuredClusterTest {
     try (FlotillaClient admin = nodes.admin();
         GroupConsumer member = admin.join(both)) {
       await()
-          .atMost(SOON)
+          .atMost(IN_TIME)
           .ignoreExceptionsMatching(e -> e.toString().contains("there is no consumer group"))
           .until(
               () -> {
@@ -209,7 +209,7 @@ class SecuredClusterTest {
       var stub = SecuredNodes.with(token, ConsumerServiceGrpc.newBlockingStub(nodes.channel(1)));
       FetchRequest request = FetchRequest.newBuilder().setTopic("x".repeat(1_000_000)).build();
       await()
-          .atMost(SOON)
+          .atMost(IN_TIME)
           .untilAsserted(
               () ->
                   assertThatThrownBy(() -> stub.fetch(request))
@@ -266,7 +266,7 @@ class SecuredClusterTest {
       var stub = SecuredNodes.with(token, ConsumerServiceGrpc.newFutureStub(nodes.channel(1)));
       FetchRequest now = FetchRequest.newBuilder().setTopic("news").build();
       var waiting = stub.fetch(now.toBuilder().setMaxWaitMs(25_000).build());
-      assertThat(stub.fetch(now)).as("the call before has arrived").succeedsWithin(SOON);
+      assertThat(stub.fetch(now)).as("the call before has arrived").succeedsWithin(IN_TIME);
 
       admin.access().changeRules("lurker", List.of(), read);
       await().untilAsserted(() -> assertThatThrownBy(stub.fetch(now)::get));
@@ -297,7 +297,8 @@ class SecuredClusterTest {
                   .from(StartPosition.latest())
                   .build();
           try (GroupConsumer member = auditor.join(wide)) {
-            assertThatThrownBy(() -> member.poll(SOON)).hasMessageContaining("may not read topic");
+            assertThatThrownBy(() -> member.poll(IN_TIME))
+                .hasMessageContaining("may not read topic");
           }
         }
         GroupOptions narrow =

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class WaitingCallsTest {
 
-  private static final Duration SOON = Duration.ofSeconds(20);
+  private static final Duration IN_TIME = Duration.ofSeconds(20);
   private static final int EVENT_BYTES = 900_000;
   private static final int DOWN = 3;
 
@@ -58,7 +58,7 @@ class WaitingCallsTest {
 
     call.cancel();
 
-    await().atMost(SOON).until(() -> !holdsRequest());
+    await().atMost(IN_TIME).until(() -> !holdsRequest());
   }
 
   @Test
@@ -68,7 +68,7 @@ class WaitingCallsTest {
     root.access().deleteUser("mallory");
 
     assertThat(call.awaitEnd()).isEmpty();
-    await().atMost(SOON).until(() -> !holdsRequest());
+    await().atMost(IN_TIME).until(() -> !holdsRequest());
   }
 
   @Test
@@ -78,7 +78,7 @@ class WaitingCallsTest {
     root.admin().deleteTopic("deleted");
 
     assertThat(call.reason()).isEqualTo(ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND);
-    await().atMost(SOON).until(() -> !holdsRequest());
+    await().atMost(IN_TIME).until(() -> !holdsRequest());
   }
 
   /** Returns when node 1 holds the request of a new user. */
@@ -98,7 +98,7 @@ class WaitingCallsTest {
     SecuredNodes.with(token, ProducerServiceGrpc.newStub(nodes.channel(1)))
         .withDeadlineAfter(Duration.ofDays(1))
         .publish(request.build(), call);
-    await().atMost(SOON).during(Duration.ofMillis(300)).until(this::holdsRequest);
+    await().atMost(IN_TIME).during(Duration.ofMillis(300)).until(this::holdsRequest);
     return call;
   }
 

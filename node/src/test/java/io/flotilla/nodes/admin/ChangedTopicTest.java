@@ -1,5 +1,6 @@
 package io.flotilla.nodes.admin;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -39,7 +40,6 @@ import io.flotilla.search.EventQuery;
 import io.flotilla.search.EventSearch;
 import io.grpc.stub.StreamObserver;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -58,8 +58,6 @@ import org.slf4j.LoggerFactory;
  * https://github.com/apache/kafka/pull/10167
  */
 class ChangedTopicTest {
-
-  private static final Duration SOON = Duration.ofSeconds(30);
 
   @TempDir static Path folder;
   private static LocalCluster cluster;

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.admin;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -48,8 +49,6 @@ import org.junit.jupiter.api.io.TempDir;
  * The health check is correct for each service while a node starts, serves, stops, or has failed.
  */
 class HealthTest {
-
-  private static final Duration SOON = Duration.ofSeconds(30);
   private static final List<String> SERVICES =
       List.of(
           "",

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.admin;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -19,8 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** An operator lists running moves, stops them, and waits for them. */
 @Tag("long")
 class OperationCommandsTest {
-
-  private static final Duration SOON = Duration.ofMinutes(3);
   private static final Duration LONG = Duration.ofHours(1);
 
   @TempDir Path folder;

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.group;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -28,7 +29,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -41,7 +41,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests what operators see of consumer groups on a real node, and how they remove members. */
 class GroupOperationsTest {
   private static final int HTTP = FreePorts.take();
-  private static final Duration SOON = Duration.ofSeconds(30);
 
   @TempDir static Path folder;
   private static SecuredNodes nodes;

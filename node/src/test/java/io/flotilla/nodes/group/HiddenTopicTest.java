@@ -1,5 +1,6 @@
 package io.flotilla.nodes.group;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static io.flotilla.node.model.Coordinators.TOPIC;
 import static io.flotilla.nodes.fixture.ClusterFixture.rejection;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -50,8 +51,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The coordinators' topic is invisible to users, and is moved and recovered like any other. */
 class HiddenTopicTest {
-
-  private static final Duration SOON = Duration.ofSeconds(90);
 
   @TempDir Path folder;
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class LeavingMemberTest extends ClusterFixture {
 
-  private static final Duration SOON = Duration.ofSeconds(20);
+  private static final Duration IN_TIME = Duration.ofSeconds(20);
 
   @Test
   void membersAreAskedToReconnectAndNotCutOff() {
@@ -35,7 +35,7 @@ class LeavingMemberTest extends ClusterFixture {
     cluster.stop(3);
 
     CompletableFuture<Void> stopped = CompletableFuture.runAsync(() -> cluster.stop(1));
-    await().atMost(SOON).until(() -> told(leaving));
+    await().atMost(IN_TIME).until(() -> told(leaving));
     requests.onCompleted();
 
     assertThat(leaving.reason()).isEqualTo(ErrorReason.ERROR_REASON_STREAM_ENDED);
@@ -56,7 +56,7 @@ class LeavingMemberTest extends ClusterFixture {
                     .addTopics(topic.getName())
                     .setStart(from(StartFrom.START_FROM_EARLIEST)))
             .build());
-    await().atMost(SOON).until(() -> member.seen().stream().anyMatch(a -> a.hasAssigned()));
+    await().atMost(IN_TIME).until(() -> member.seen().stream().anyMatch(a -> a.hasAssigned()));
     return requests;
   }
 

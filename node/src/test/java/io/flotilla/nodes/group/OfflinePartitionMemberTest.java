@@ -1,5 +1,6 @@
 package io.flotilla.nodes.group;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -28,8 +29,6 @@ import org.junit.jupiter.api.Test;
 /** A new member of a group and a new subscriber get a partition whose only replica is down. */
 @Tag("long")
 class OfflinePartitionMemberTest extends ClusterFixture {
-
-  private static final Duration SOON = Duration.ofSeconds(60);
 
   /** A claim of the offline partition is given up after 10 s. */
   private static final Duration WITHOUT_WAITING = Duration.ofSeconds(8);

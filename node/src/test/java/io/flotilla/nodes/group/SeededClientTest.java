@@ -1,5 +1,6 @@
 package io.flotilla.nodes.group;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -44,8 +45,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("long")
 @SuppressWarnings("NullAway.Init")
 class SeededClientTest {
-
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
   private static final String OTHER = "log-other";
   private static final List<Style> GROUPS =

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class StaticMemberTest {
 
-  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final Duration IN_TIME = Duration.ofSeconds(30);
 
   @Test
   void aMemberOutlastsItsOwnJoinThatANodeHasDelayed(@TempDir Path folder) throws Exception {
@@ -49,7 +49,7 @@ class StaticMemberTest {
       other.admin().createTopic(NewTopic.of("jobs", 1));
       var options = GroupOptions.builder().group("workers").topics("jobs").instanceId("pod-0");
       GroupConsumer member = client.join(options.from(StartPosition.earliest()).build());
-      await().atMost(SOON).until(() -> !member.memberId().isEmpty());
+      await().atMost(IN_TIME).until(() -> !member.memberId().isEmpty());
 
       // The first server gave no response. Its copy of the join arrives now, and is cancelled.
       Responses<ConsumeRequest, ConsumeResponse> late = new Responses<>();
@@ -65,7 +65,7 @@ class StaticMemberTest {
       late.await(1);
       late.cancel();
       await()
-          .atMost(SOON)
+          .atMost(IN_TIME)
           .until(
               () ->
                   other.admin().describeGroup("workers").members().stream()

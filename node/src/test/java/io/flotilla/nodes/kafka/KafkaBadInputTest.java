@@ -1,5 +1,6 @@
 package io.flotilla.nodes.kafka;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static io.flotilla.nodes.kafka.SecuredKafka.logIn;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -49,7 +50,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class KafkaBadInputTest {
-  private static final Duration SOON = Duration.ofSeconds(30);
   private static final boolean NIGHT = Boolean.getBoolean("flotilla.night");
   private static SecuredKafka cluster;
   private static RawClient silent;

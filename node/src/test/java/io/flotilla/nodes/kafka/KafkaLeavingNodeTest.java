@@ -1,5 +1,6 @@
 package io.flotilla.nodes.kafka;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -30,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** An operator stops or removes a node that serves Kafka clients. */
 @Tag("campaign")
 class KafkaLeavingNodeTest {
-  private static final Duration SOON = Duration.ofMinutes(2);
   private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
 
   @TempDir Path folder;

@@ -1,11 +1,11 @@
 package io.flotilla.nodes.kafka;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.nodes.fixture.LocalCluster;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("campaign")
 class KafkaRecoveryTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
 
   /** Each group is named after its protocol. */

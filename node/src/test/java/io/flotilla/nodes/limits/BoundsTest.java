@@ -1,5 +1,6 @@
 package io.flotilla.nodes.limits;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -43,8 +44,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what happens at each limit, on one node with small limits. */
 class BoundsTest {
-
-  private static final Duration SOON = Duration.ofSeconds(20);
   private static final Duration PATIENCE = Duration.ofMillis(1_500);
   private static final int LARGE = 500_000;
   private static final int CONNECTIONS = 20;

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.limits;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -26,7 +27,6 @@ import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.PublishStreamRequest;
 import io.flotilla.proto.v1.PublishStreamResponse;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +42,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Small requests that cost a node much more than their sender. */
 @Tag("campaign")
 class CostlyCallsTest {
-  private static final Duration SOON = Duration.ofMinutes(1);
   private static final int HTTP = FreePorts.take();
 
   @TempDir static Path folder;
@@ -90,7 +89,7 @@ class CostlyCallsTest {
     var all = ListOffsetsRequest.newBuilder().setTopic("cancelled").setPosition(from).build();
     var reader = SecuredNodes.with(mallory, ConsumerServiceGrpc.newFutureStub(nodes.channel(1)));
     double before = nodes.cpuSeconds(HTTP, "user");
-    reader.withDeadlineAfter(SOON.multipliedBy(3)).listOffsets(all).get();
+    reader.withDeadlineAfter(SOON).listOffsets(all).get();
     double start = nodes.cpuSeconds(HTTP, "user");
     double whole = start - before;
 
@@ -164,7 +163,7 @@ class CostlyCallsTest {
       stream.onNext(batch.build());
     }
     await()
-        .atMost(SOON.multipliedBy(3))
+        .atMost(SOON)
         .until(() -> responses.seen().stream().filter(one -> one.hasAck()).count() == partitions);
     stream.onCompleted();
   }

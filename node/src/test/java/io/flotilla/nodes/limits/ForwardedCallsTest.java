@@ -1,5 +1,6 @@
 package io.flotilla.nodes.limits;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -18,7 +19,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** All users connect to node 1, and publish to a partition that only node 2 has. */
 @Tag("long")
 class ForwardedCallsTest {
-  private static final Duration SOON = Duration.ofMinutes(1);
   private static final int HTTP = FreePorts.take();
 
   @TempDir static Path folder;

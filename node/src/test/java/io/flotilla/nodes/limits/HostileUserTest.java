@@ -1,5 +1,6 @@
 package io.flotilla.nodes.limits;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -43,7 +44,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -62,8 +62,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests users who have logged in, and who send what no well-behaved client would. */
 class HostileUserTest {
-
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final byte[] NO_MESSAGE = {(byte) 0xff};
 
   @TempDir static Path folder;
@@ -129,7 +127,7 @@ class HostileUserTest {
 
     // Each visit of another member revokes half of the partitions, and assigns them again.
     await()
-        .atMost(SOON.multipliedBy(5))
+        .atMost(SOON.multipliedBy(2))
         .until(
             () -> {
               RawCall visitor = askToJoin("stuck", wide);
@@ -148,7 +146,7 @@ class HostileUserTest {
   void aPublisherThatReadsNoResponsesGetsOnlyTheLatestWindow() {
     // A node that is only slow looks blocked too, and rightly sends each window. So this repeats.
     await()
-        .atMost(SOON.multipliedBy(5))
+        .atMost(SOON.multipliedBy(2))
         .untilAsserted(HostileUserTest::assertThatWindowsDoNotPileUp);
   }
 

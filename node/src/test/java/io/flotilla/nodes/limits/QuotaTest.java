@@ -1,5 +1,6 @@
 package io.flotilla.nodes.limits;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -58,8 +59,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the effects of a quota on a user. A slow machine cannot make a test exceed its quota. */
 class QuotaTest {
-
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final int EVENTS = 20;
   private static final int EVENT_BYTES = 200_000;
 

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.membership;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -35,8 +36,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Nodes are removed temporarily or permanently while events are published. */
 @Tag("long")
 class DrainNodeTest {
-
-  private static final Duration SOON = Duration.ofMinutes(3);
 
   @TempDir Path folder;
   private final List<Integer> httpPorts = FreePorts.take(4);

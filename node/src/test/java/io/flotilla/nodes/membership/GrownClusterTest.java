@@ -1,5 +1,6 @@
 package io.flotilla.nodes.membership;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -15,7 +16,6 @@ import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.flotilla.proto.v1.DescribeClusterResponse;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -25,8 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A cluster of one node has grown to two. A snapshot of the first node predates that. */
 @Tag("campaign")
 class GrownClusterTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
-
   @TempDir Path folder;
   private LocalCluster cluster;
 

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.membership;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -31,8 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Two nodes join a cluster of three, then three are removed, while events are published. */
 @Tag("long")
 class JoinedNodeTest {
-
-  private static final Duration SOON = Duration.ofMinutes(3);
   private static final String TOPIC = "orders";
 
   @TempDir Path folder;

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.membership;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,7 +16,6 @@ import io.flotilla.proto.v1.PublishStreamResponse;
 import io.flotilla.proto.v1.SubscribeRequest;
 import io.flotilla.proto.v1.SubscribeResponse;
 import io.flotilla.proto.v1.Topic;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,8 +25,6 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("long")
 class LeavingNodeTest extends ClusterFixture {
-
-  private static final Duration SOON = Duration.ofSeconds(20);
 
   @Test
   void callsThroughOtherNodesDoNotNoticeThatALeaderLeaves() {

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.membership;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.nodes.fixture.ClusterFixture;
@@ -9,7 +10,6 @@ import io.flotilla.proto.internal.v1.ProposeMetadataRequest;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.RegisterNode;
 import io.flotilla.proto.v1.Topic;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -17,8 +17,6 @@ import org.junit.jupiter.api.Test;
 /** Nodes that restart at a new address are found, and continue with their data. */
 @Tag("long")
 class MovedNodesTest extends ClusterFixture {
-
-  private static final Duration SOON = Duration.ofSeconds(20);
 
   @Test
   void aNodeThatMovedIsFoundByTheOthersAndCatchesUp() throws Exception {

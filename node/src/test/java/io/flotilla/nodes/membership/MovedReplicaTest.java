@@ -1,5 +1,6 @@
 package io.flotilla.nodes.membership;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,7 +16,6 @@ import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.PublishRequest;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -27,8 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The replicas of a group move to other nodes, and back, while events are published. */
 @Tag("campaign")
 class MovedReplicaTest {
-
-  private static final Duration SOON = Duration.ofMinutes(3);
   private static final String TOPIC = "orders";
 
   @TempDir Path folder;

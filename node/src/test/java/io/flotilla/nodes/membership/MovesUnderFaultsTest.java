@@ -1,5 +1,6 @@
 package io.flotilla.nodes.membership;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.client.FlotillaClient;
@@ -10,7 +11,6 @@ import io.flotilla.nodes.fixture.LocalCluster;
 import io.flotilla.nodes.fixture.RaftGroupMoves;
 import io.flotilla.nodes.fixture.SteadyPublisher;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -24,8 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Replicas move among five nodes while nodes are killed, and no published event is lost. */
 @Tag("long")
 class MovesUnderFaultsTest {
-
-  private static final Duration SOON = Duration.ofMinutes(2);
   private static final int ROUNDS = Integer.getInteger("flotilla.moves", 3);
   private static final String TOPIC = "moved";
 

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.membership;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -44,8 +45,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Four nodes report to the metadata leader, and to each other only when that is not enough. */
 @Tag("long")
 class NodeReportsTest {
-
-  private static final Duration SOON = Duration.ofSeconds(40);
   private static final List<Integer> NODES = List.of(1, 2, 3, 4);
 
   private final List<ClusterNode> addresses = LocalCluster.addresses(NODES.size());

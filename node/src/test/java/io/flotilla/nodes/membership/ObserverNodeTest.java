@@ -1,5 +1,6 @@
 package io.flotilla.nodes.membership;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -29,8 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 class ObserverNodeTest {
-
-  private static final Duration SOON = Duration.ofMinutes(2);
   private static final Duration COUNTS_AS_DOWN = Duration.ofSeconds(6);
   private static final int NODES = Integer.getInteger("flotilla.nodes", 6);
   private static final int OBSERVER = 6;

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.membership;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -26,8 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** An empty node gets the address of a stopped node, which the rest of its cluster still calls. */
 @Tag("campaign")
 class ReusedAddressTest {
-
-  private static final Duration SOON = Duration.ofSeconds(60);
 
   @TempDir Path folder;
 

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.publish;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -50,8 +51,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("campaign")
 class GrownBatchTest {
-
-  private static final Duration SOON = Duration.ofMinutes(1);
   private static final int KEYS = 21;
   private static final int VALUE_BYTES = 798_899;
 

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.publish;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -38,7 +39,6 @@ import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -49,8 +49,6 @@ import org.junit.jupiter.api.Test;
 
 /** The unary calls, against nodes that do and do not lead. */
 class UnaryTest extends ClusterFixture {
-
-  private static final Duration SOON = Duration.ofSeconds(20);
 
   @Test
   void aTopicIsCreatedThroughAnyNodeAndReadyWhenAnswered() {

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.read;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,15 +16,12 @@ import io.flotilla.proto.v1.FetchStreamResponse;
 import io.flotilla.proto.v1.Topic;
 import io.flotilla.proto.v1.WatchTopologyRequest;
 import io.flotilla.proto.v1.WatchTopologyResponse;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests streams of stored batches with credit-based flow control, and topology streams. */
 class FetchStreamTest extends ClusterFixture {
-
-  private static final Duration SOON = Duration.ofSeconds(20);
 
   @Test
   void nothingIsFetchedWithoutCreditAndEverythingWithIt() {

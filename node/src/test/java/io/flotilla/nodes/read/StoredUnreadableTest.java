@@ -1,5 +1,6 @@
 package io.flotilla.nodes.read;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -59,8 +60,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A node has accepted and stored a batch that cannot be decoded. No reader gets stuck at it. */
 class StoredUnreadableTest {
-
-  private static final Duration SOON = Duration.ofSeconds(20);
   private static final ByteString GARBAGE = ByteString.copyFromUtf8("no frame at all");
 
   @TempDir Path folder;

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.read;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -24,8 +25,6 @@ import org.junit.jupiter.api.Test;
 /** Stubs stay with their node, while other nodes are away or come back with an older disk. */
 @Tag("long")
 class StubsDuringOutagesTest extends ClusterFixture {
-
-  private static final Duration SOON = Duration.ofSeconds(60);
 
   @Test
   void aNodeThatCannotLearnOfNewerInstancesServesOnlyProducersWithoutAName() {

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.read;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -13,7 +14,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,8 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** {@code flotilla subscribe} says when its cluster is down, with and without a group. */
 @Tag("long")
 class SubscribeOutageTest {
-
-  private static final Duration SOON = Duration.ofSeconds(60);
 
   private final List<ByteArrayOutputStream> outputs = new ArrayList<>();
 

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.read;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -19,7 +20,6 @@ import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.SubscribeRequest;
 import io.flotilla.proto.v1.SubscribeResponse;
 import io.flotilla.proto.v1.Topic;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,8 +28,6 @@ import org.junit.jupiter.api.Test;
 
 /** Subscriptions, through nodes that hold some partitions and relay the others. */
 class SubscribeTest extends ClusterFixture {
-
-  private static final Duration SOON = Duration.ofSeconds(20);
 
   private static Responses<SubscribeRequest, SubscribeResponse> subscribe(
       int node, SubscribeRequest request) {

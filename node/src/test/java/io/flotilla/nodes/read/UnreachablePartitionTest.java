@@ -1,5 +1,6 @@
 package io.flotilla.nodes.read;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -17,8 +18,6 @@ import org.junit.jupiter.api.Test;
 /** The only replica of a partition is down for longer than a subscription would retry. */
 @Tag("long")
 class UnreachablePartitionTest extends ClusterFixture {
-
-  private static final Duration SOON = Duration.ofSeconds(20);
   private static final Duration AWAY = Duration.ofSeconds(25);
 
   @Test

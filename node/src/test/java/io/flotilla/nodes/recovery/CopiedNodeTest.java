@@ -1,5 +1,6 @@
 package io.flotilla.nodes.recovery;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -20,7 +21,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -33,8 +33,6 @@ import org.slf4j.LoggerFactory;
 /** A machine is cloned with its disk. The two processes must never vote as the same member. */
 @Tag("long")
 class CopiedNodeTest extends ClusterFixture {
-
-  private static final Duration SOON = Duration.ofSeconds(30);
 
   @Test
   void aCopyDoesNotStartBesideItsOriginal() throws Exception {
@@ -80,11 +78,11 @@ class CopiedNodeTest extends ClusterFixture {
         LocalCluster.of(2, dir, GrpcConfig.defaults(), PartitionConfig.defaults())) {
       own.stop(2);
       try (FlotillaNode copy = own.copy(2, LocalCluster.addresses(2).get(1))) {
-        assertThat(LocalCluster.begin(copy)).succeedsWithin(SOON.multipliedBy(2));
+        assertThat(LocalCluster.begin(copy)).succeedsWithin(SOON);
 
         CompletableFuture<Void> original = own.begin(2);
 
-        await().atMost(SOON.multipliedBy(2)).until(() -> Files.exists(dir.resolve("n2/copy")));
+        await().atMost(SOON).until(() -> Files.exists(dir.resolve("n2/copy")));
         assertThat(original).isNotDone();
       }
     }

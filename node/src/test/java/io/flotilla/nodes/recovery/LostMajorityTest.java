@@ -1,5 +1,6 @@
 package io.flotilla.nodes.recovery;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -36,8 +37,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A node loses its lease on the metadata when no majority can confirm it. */
 @Tag("campaign")
 class LostMajorityTest {
-  private static final Duration SOON = Duration.ofMinutes(1);
-
   /** A commit confirms the lease for less than this, before the next one is needed. */
   private static final Duration RENEWAL = Duration.ofMillis(600);
 

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.recovery;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -52,8 +53,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Clients bring back what they remember to a new cluster, or to one restored from a snapshot. */
 @Tag("long")
 public class OtherHistoryTest {
-
-  private static final Duration SOON = Duration.ofSeconds(60);
 
   @TempDir Path folder;
   private LocalCluster cluster;
@@ -210,7 +209,7 @@ public class OtherHistoryTest {
                     .group("billing")
                     .topics("orders")
                     .from(StartPosition.earliest())
-                    .sessionTimeout(SOON)
+                    .sessionTimeout(Duration.ofSeconds(60))
                     .build())) {
       assertThat(poll(member, 1)).containsExactly("kept");
       member.commit();

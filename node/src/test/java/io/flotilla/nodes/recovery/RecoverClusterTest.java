@@ -1,5 +1,6 @@
 package io.flotilla.nodes.recovery;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
@@ -26,8 +27,6 @@ import org.junit.jupiter.api.Test;
 /** Two of three nodes are lost permanently. The cluster is recovered from the third node's data. */
 @Tag("long")
 class RecoverClusterTest extends ClusterFixture {
-
-  private static final Duration SOON = Duration.ofSeconds(60);
 
   @Test
   void groupsWithAMajorityAreLeftAlone() {

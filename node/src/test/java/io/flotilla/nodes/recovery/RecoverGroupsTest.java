@@ -1,5 +1,6 @@
 package io.flotilla.nodes.recovery;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -22,7 +23,6 @@ import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.PublishRequest;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -39,8 +39,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 class RecoverGroupsTest {
-
-  private static final Duration SOON = Duration.ofSeconds(30);
 
   @TempDir Path folder;
   private LocalCluster cluster;
@@ -97,7 +95,7 @@ class RecoverGroupsTest {
   void aLostGroupWithoutMembersComesBackWithItsOffset() throws Exception {
     commitAndRecoverFromTheOutdatedNode();
 
-    soon().atMost(SOON.plusMinutes(1)).until(() -> committedOffset() == 1);
+    soon().atMost(SOON).until(() -> committedOffset() == 1);
   }
 
   private void commitAndRecoverFromTheOutdatedNode() throws Exception {

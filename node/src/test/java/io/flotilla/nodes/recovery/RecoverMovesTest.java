@@ -1,5 +1,6 @@
 package io.flotilla.nodes.recovery;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -42,8 +43,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A forced recovery before, during and after a replica move. */
 @Tag("campaign")
 class RecoverMovesTest {
-
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final String TOPIC = "orders";
 
   /** The Ratis hook that lets a test inspect each append that a follower receives. */

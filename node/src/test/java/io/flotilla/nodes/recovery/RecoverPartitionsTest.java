@@ -1,5 +1,6 @@
 package io.flotilla.nodes.recovery;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -21,7 +22,6 @@ import io.flotilla.proto.v1.RecoverClusterResponse;
 import io.flotilla.proto.v1.RecoveredPartition;
 import io.flotilla.proto.v1.Topic;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -34,8 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 class RecoverPartitionsTest {
-
-  private static final Duration SOON = Duration.ofSeconds(60);
 
   @TempDir Path folder;
 

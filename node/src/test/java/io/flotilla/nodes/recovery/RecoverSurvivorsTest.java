@@ -1,5 +1,6 @@
 package io.flotilla.nodes.recovery;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -38,8 +39,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** A forced recovery while other nodes than the chosen one are running. */
 @Tag("campaign")
 class RecoverSurvivorsTest {
-
-  private static final Duration SOON = Duration.ofSeconds(60);
 
   @TempDir Path folder;
 

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.recovery;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertAll;
@@ -39,7 +40,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Node 3 has the only replica of a partition. It alone is put back to a snapshot. */
 @Tag("campaign")
 class RestoredSingleReplicaTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
   private static final List<Integer> PARTITIONS = List.of(0, 1, 2);
 
   @TempDir Path folder;
@@ -87,7 +87,11 @@ class RestoredSingleReplicaTest {
   @Test
   void aMemberWhoseClaimWasLostCommitsAgain() throws Exception {
     takeSnapshot();
-    var options = GroupOptions.builder().group("billing").topics("orders").sessionTimeout(SOON);
+    var options =
+        GroupOptions.builder()
+            .group("billing")
+            .topics("orders")
+            .sessionTimeout(Duration.ofSeconds(60));
     try (GroupConsumer member = client.join(options.from(StartPosition.earliest()).build())) {
       OtherHistoryTest.poll(member, 3);
       member.commit();

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.recovery;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static io.grpc.health.v1.HealthCheckResponse.ServingStatus.NOT_SERVING;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -19,7 +20,6 @@ import io.grpc.health.v1.HealthGrpc;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -30,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** All voters are put back to snapshots. The observer keeps its newer copy of the metadata. */
 @Tag("campaign")
 class RestoredVotersTest {
-  private static final Duration SOON = Duration.ofMinutes(2);
   private static final List<Integer> MAJORITY = List.of(1, 2, 3);
   private static final int OBSERVER = 6;
 

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.recovery;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -25,8 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** New Raft groups, when a node that may be chosen for them never returns with its disk. */
 @Tag("campaign")
 class UnfoundedGroupTest {
-
-  private static final Duration SOON = Duration.ofSeconds(60);
 
   @TempDir Path folder;
   private LocalCluster cluster;

@@ -1,5 +1,6 @@
 package io.flotilla.node.budget;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,7 +11,6 @@ import io.flotilla.node.net.ChargedSocket;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,9 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests who gives way when memory, connections or CPU time run out. */
 class BudgetSharesTest {
-
   private static final long MIB = 1 << 20;
-  private static final Duration SOON = Duration.ofSeconds(20);
   private static final long SECOND = 1_000_000_000L;
 
   private final AtomicLong now = new AtomicLong();

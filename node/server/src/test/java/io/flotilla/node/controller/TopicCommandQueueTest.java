@@ -1,5 +1,6 @@
 package io.flotilla.node.controller;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -10,7 +11,6 @@ import io.flotilla.proto.state.v1.DeleteTopic;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.TopicOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -19,8 +19,6 @@ import org.junit.jupiter.api.Test;
 
 /** Tests which topic creations and deletions are batched together. The test fakes the metadata. */
 class TopicCommandQueueTest {
-
-  private static final Duration SOON = Duration.ofSeconds(20);
   private static final long BYTES_MAX = 4 << 10;
 
   /** One command, and the metadata's eventual response. */

@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the HTTP endpoints that an orchestrator and Prometheus call. */
 class HttpEndpointTest {
 
-  private static final Duration SOON = Duration.ofSeconds(10);
+  private static final Duration IN_TIME = Duration.ofSeconds(10);
 
   private final AtomicReference<String> notReady = new AtomicReference<>("starting");
   private final NodeMeters meters = new NodeMeters();
@@ -75,7 +75,7 @@ class HttpEndpointTest {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
             .method(method, HttpRequest.BodyPublishers.noBody())
-            .timeout(SOON)
+            .timeout(IN_TIME)
             .build();
     return client.send(request, BodyHandlers.ofString());
   }
@@ -119,7 +119,7 @@ class HttpEndpointTest {
 
   private Socket send(String text) throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
-    socket.setSoTimeout((int) SOON.toMillis());
+    socket.setSoTimeout((int) IN_TIME.toMillis());
     socket.getOutputStream().write(text.getBytes(StandardCharsets.UTF_8));
     return socket;
   }

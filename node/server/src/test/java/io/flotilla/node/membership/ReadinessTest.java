@@ -1,5 +1,6 @@
 package io.flotilla.node.membership;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -17,8 +18,6 @@ import org.junit.jupiter.api.Test;
  * A node is ready once all replicas that the metadata assigns to it are complete, and stays ready.
  */
 class ReadinessTest {
-
-  private static final Duration SOON = Duration.ofSeconds(20);
   private static final long METADATA = 1;
   private static final long ORDERS = 100;
   private static final long AUDIT = 101;

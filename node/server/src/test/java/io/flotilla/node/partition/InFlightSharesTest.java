@@ -1,5 +1,6 @@
 package io.flotilla.node.partition;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -17,7 +18,6 @@ import org.junit.jupiter.api.Test;
 
 /** A partition limits the batches and commits in flight, and each user has a share. */
 class InFlightSharesTest extends PartitionSetFixture {
-
   @Test
   void tooManyBytesInFlightAreRefusedUntilThereIsRoom() throws Exception {
     publishMetadata(topic(true));

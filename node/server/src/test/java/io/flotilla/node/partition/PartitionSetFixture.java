@@ -1,5 +1,6 @@
 package io.flotilla.node.partition;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.batch.BatchCodec;
@@ -29,7 +30,6 @@ import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,8 +40,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The partitions of one node over real Raft and a real store; the metadata is written by hand. */
 public abstract class PartitionSetFixture {
-
-  static final Duration SOON = Duration.ofSeconds(20);
   static final PartitionId ORDERS = new PartitionId(1, 0);
 
   @TempDir Path folder;

@@ -1,5 +1,6 @@
 package io.flotilla.node.partition;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -27,7 +28,6 @@ import org.junit.jupiter.api.Test;
 
 /** Partitions take events, follow the metadata, and leave nothing behind. */
 class PartitionSetTest extends PartitionSetFixture {
-
   @Test
   void whatIsAppendedCanBeReadAndWaitersAreSignalled() throws Exception {
     publishMetadata(topic(true));

@@ -1,5 +1,6 @@
 package io.flotilla.node.partition;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -46,7 +47,6 @@ import io.flotilla.proto.types.v1.Event;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -65,8 +65,6 @@ import org.jspecify.annotations.Nullable;
  * between them by a method call instead of a stream. A test can tamper with the copied data.
  */
 final class RebuildCluster implements AutoCloseable {
-
-  static final Duration SOON = Duration.ofSeconds(30);
   static final PartitionId ORDERS = new PartitionId(1, 0);
   static final long GROUP = 1_000;
   private static final int CHUNK_BYTES = 64 << 10;

@@ -1,8 +1,8 @@
 package io.flotilla.node.partition;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static io.flotilla.node.partition.RebuildCluster.GROUP;
 import static io.flotilla.node.partition.RebuildCluster.ORDERS;
-import static io.flotilla.node.partition.RebuildCluster.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -44,7 +44,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("campaign")
 class RebuildTest {
-
   /** At most a little more than one segment: the rest was purged. */
   private static final long LITTLE = 600 << 10;
 
@@ -358,7 +357,7 @@ class RebuildTest {
   void aReplayThatWaitsForDiskSpaceGivesWayToARebuild() throws Exception {
     cluster.append(10);
     cluster.awaitEqual();
-    cluster.running().forEach(node -> node.raft.holdLog(GROUP, 1, 0, SOON.multipliedBy(10)));
+    cluster.running().forEach(node -> node.raft.holdLog(GROUP, 1, 0, SOON.multipliedBy(2)));
     int away = cluster.follower(GROUP);
     cluster.stop(away);
     for (int entry = 0; entry < 100; entry++) {

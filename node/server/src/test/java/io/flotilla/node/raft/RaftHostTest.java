@@ -1,5 +1,6 @@
 package io.flotilla.node.raft;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -45,9 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
  * One to three real Ratis servers in this process, each with a real store, replicating a counter.
  */
 class RaftHostTest {
-
   private static final long GROUP = 1_000;
-  private static final Duration SOON = Duration.ofSeconds(20);
   private static final int TRANSFERS = 20;
   private static final int GROUPS = 4;
 
@@ -223,7 +222,7 @@ class RaftHostTest {
     AtomicInteger transfers = new AtomicInteger();
     try {
       await()
-          .atMost(SOON.multipliedBy(3))
+          .atMost(Duration.ofSeconds(60))
           .until(() -> transfers.addAndGet(transfer()) == TRANSFERS);
     } finally {
       over.set(true);
@@ -245,7 +244,7 @@ class RaftHostTest {
 
   @Test
   void aLeaderThatIsGoneIsReplacedLongBeforeItsHeartbeatsAreMissed() throws Exception {
-    config = smallLogs(SOON.multipliedBy(3), SOON.multipliedBy(4));
+    config = smallLogs(Duration.ofSeconds(60), Duration.ofSeconds(80));
     start(3);
     LongStream.range(1, GROUPS).forEach(i -> addGroup(GROUP + i));
     Replica leader = leader();
@@ -265,7 +264,8 @@ class RaftHostTest {
 
     // One group is enough: in another, both nodes may have become candidates at once and be
     // waiting.
-    Replica next = await().atMost(SOON).until(() -> nextOf(led), Objects::nonNull);
+    Duration beforeAnyTimeout = Duration.ofSeconds(20);
+    Replica next = await().atMost(beforeAnyTimeout).until(() -> nextOf(led), Objects::nonNull);
     assertThat(count(next, "b")).isEqualTo(2);
   }
 

@@ -1,5 +1,6 @@
 package io.flotilla.node.broker.access;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.broker.request.RequestContext;
@@ -10,8 +11,6 @@ import org.junit.jupiter.api.Test;
 
 /** The metadata loses its leader just after a change of users was committed. */
 class AccessApiTest {
-
-  private static final Duration SOON = Duration.ofSeconds(30);
 
   private final AtomicInteger asked = new AtomicInteger();
 

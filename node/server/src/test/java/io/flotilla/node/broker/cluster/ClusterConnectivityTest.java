@@ -1,16 +1,14 @@
 package io.flotilla.node.broker.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.awaitility.Awaitility.await;
 
-import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** A node detects when it loses and regains contact with the cluster. */
 class ClusterConnectivityTest {
-
-  private static final Duration SOON = Duration.ofSeconds(30);
 
   @Test
   void aListenerThatThrowsStopsNeitherTheOthersNorTheChecks() {

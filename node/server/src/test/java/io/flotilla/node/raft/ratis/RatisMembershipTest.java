@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class RatisMembershipTest {
 
-  private static final Duration SOON = Duration.ofSeconds(20);
+  private static final Duration IN_TIME = Duration.ofSeconds(20);
   private static final RaftGroupId GROUP = RaftGroupId.randomId();
   private static final RaftPeer SILENT = peer("silent", 1); // Nothing listens at this port.
 
@@ -51,7 +51,7 @@ class RatisMembershipTest {
   void start() throws IOException {
     leader = started(first, List.of(first));
     joiner = started(second, List.of());
-    await().atMost(SOON).until(() -> info().isLeaderReady());
+    await().atMost(IN_TIME).until(() -> info().isLeaderReady());
   }
 
   @AfterEach
@@ -65,7 +65,7 @@ class RatisMembershipTest {
     requireRejected(changeTo(second), "changes a majority");
     requireRejected(changeTo(first, second, SILENT), "changes a majority");
 
-    assertThat(changeTo(first, second)).succeedsWithin(SOON).matches(RaftClientReply::isSuccess);
+    assertThat(changeTo(first, second)).succeedsWithin(IN_TIME).matches(RaftClientReply::isSuccess);
 
     requireRejected(changeTo(first, SILENT), "changes a majority");
     assertThat(members()).containsExactlyInAnyOrder(first, second);
@@ -75,7 +75,7 @@ class RatisMembershipTest {
   void aSilentNewMemberBlocksOtherChangesAndHandOversUntilItsChangeFails() throws Exception {
     CompletableFuture<RaftClientReply> change = changeTo(first, SILENT);
     await("the leader calls the new member")
-        .atMost(SOON)
+        .atMost(IN_TIME)
         .until(() -> info().getRoleInfoProto().getLeaderInfo().getFollowerInfoCount() == 1);
 
     requireRejected(changeTo(first, second), "already in progress");
@@ -83,15 +83,15 @@ class RatisMembershipTest {
         .hasMessageContaining("reconfiguration in progress");
 
     assertThat(change)
-        .failsWithin(SOON)
+        .failsWithin(IN_TIME)
         .withThrowableThat()
         .withCauseInstanceOf(ReconfigurationTimeoutException.class);
     assertThat(members()).containsExactly(first);
-    assertThat(changeTo(first, second)).succeedsWithin(SOON).matches(RaftClientReply::isSuccess);
+    assertThat(changeTo(first, second)).succeedsWithin(IN_TIME).matches(RaftClientReply::isSuccess);
   }
 
   private static void requireRejected(CompletableFuture<RaftClientReply> change, String why) {
-    assertThat(change).failsWithin(SOON).withThrowableThat().withMessageContaining(why);
+    assertThat(change).failsWithin(IN_TIME).withThrowableThat().withMessageContaining(why);
   }
 
   private CompletableFuture<RaftClientReply> changeTo(RaftPeer... next) throws IOException {
@@ -108,7 +108,7 @@ class RatisMembershipTest {
   private RaftClientReply handOverTo(RaftPeer next) throws IOException {
     return leader.transferLeadership(
         new TransferLeadershipRequest(
-            ClientId.randomId(), first.getId(), GROUP, 1, next.getId(), SOON.toMillis()));
+            ClientId.randomId(), first.getId(), GROUP, 1, next.getId(), IN_TIME.toMillis()));
   }
 
   private List<RaftPeer> members() throws IOException {

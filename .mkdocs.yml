@@ -110,11 +110,14 @@ nav:
       - reference/changelog.md
   - Internals:
       - internals/architecture.md
+      - internals/requests.md
       - internals/node.md
+      - internals/threads.md
       - internals/ratis.md
       - internals/kafka.md
       - internals/backup.md
       - internals/work-groups.md
+      - internals/glossary.md
       - Decisions:
           - Overview: internals/decisions/README.md
           - internals/decisions/raft.md

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.sabotage;
 
+import io.flotilla.node.core.log.ApplyContext;
 import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.partition.Appended;
 import io.flotilla.node.partition.Partition;
@@ -122,8 +123,15 @@ final class Weaves {
     private OwnTime() {}
 
     @Advice.OnMethodEnter
-    static void enter(@Advice.Argument(value = 0, readOnly = false) long timeMs) {
-      timeMs = Broken.timeOfThisNode(timeMs);
+    static void enter(@Advice.Argument(value = 0, readOnly = false) ApplyContext at) {
+      at =
+          new ApplyContext(
+              at.log(),
+              at.batch(),
+              Broken.timeOfThisNode(at.timeMs()),
+              at.history(),
+              at.version(),
+              at.work());
     }
   }
 

@@ -18,6 +18,7 @@ import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.bucket.FaultyBucket;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.GroupSubscription;
@@ -199,9 +200,15 @@ class RestoredGroupsTest {
     command
         .getImportGroupBuilder()
         .addAllSubscriptions(Collections.nCopies(330_000, GroupSubscription.getDefaultInstance()));
-    requireNonNull(router.local(id))
-        .committer()
-        .consumerGroupCommand(id, command.build(), System.currentTimeMillis())
+    Partition coordinator = requireNonNull(router.local(id));
+    coordinator
+        .propose(
+            coordinator
+                .command()
+                .setConsumerGroup(command)
+                .setAgreedTimeUnixMs(System.currentTimeMillis())
+                .build(),
+            "")
         .join();
     return name;
   }

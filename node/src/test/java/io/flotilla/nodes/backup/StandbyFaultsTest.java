@@ -212,7 +212,7 @@ class StandbyFaultsTest {
     PartitionCommand.Builder forget = PartitionCommand.newBuilder().setPartitionId(id.toLong());
     forget.setAgreedTimeUnixMs(System.currentTimeMillis() + Duration.ofDays(2).toMillis());
     forget.getPublishDueBuilder().setBytesMax(10_000).setForgetOnly(true);
-    requireNonNull(cluster.nodes.router(1).local(id)).committer().command(forget.build()).join();
+    requireNonNull(cluster.nodes.router(1).local(id)).propose(forget.build(), "").join();
   }
 
   @Test

@@ -9,7 +9,6 @@ import io.flotilla.node.backup.restore.RestoreTarget;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.Coordinators;
-import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
@@ -140,7 +139,7 @@ record ClusterTarget(BackupNode node, BackupPeers peers) implements RestoreTarge
     List<Partition> partitions = commands.stream().map(this::importing).toList();
     List<CompletableFuture<AppendOutcome>> outcomes = new ArrayList<>();
     for (int i = 0; i < commands.size(); i++) {
-      outcomes.add(partitions.get(i).committer().command(commands.get(i)));
+      outcomes.add(partitions.get(i).propose(commands.get(i), ""));
     }
     return CompletableFuture.allOf(outcomes.toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> outcomes.stream().map(CompletableFuture::join).toList());
@@ -149,7 +148,7 @@ record ClusterTarget(BackupNode node, BackupPeers peers) implements RestoreTarge
   private Partition importing(PartitionCommand command) {
     PartitionId id = PartitionId.of(command.getPartitionId());
     MetadataImage image = image();
-    FeatureLevel.requireSeen(command, image.featureLevel());
+
     Partition partition = node.router().local(id);
     if (partition == null || !partition.leads()) {
       throw FlotillaException.notLeader(image.nameOf(id) + " has no leader at the moment", null);

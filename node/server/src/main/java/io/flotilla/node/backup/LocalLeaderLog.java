@@ -5,8 +5,8 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
-import io.flotilla.node.partition.GroupCommitter;
 import io.flotilla.node.partition.Partition;
+import io.flotilla.node.partition.RaftGroupLog;
 import io.flotilla.node.store.Snapshot;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.PartitionCommand;
@@ -30,18 +30,17 @@ record LocalLeaderLog(BackupNode node, long raftGroup, BackupNode.Leadership lea
 
   @Override
   public List<AppendOutcome> commit(List<PartitionCommand> commands) {
-    GroupCommitter committer = committer();
-    List<CompletableFuture<AppendOutcome>> outcomes =
-        commands.stream().map(committer::command).toList();
+    RaftGroupLog log = log();
+    List<CompletableFuture<AppendOutcome>> outcomes = commands.stream().map(log::propose).toList();
     if (commands.isEmpty()) {
-      BackupNode.await(committer.barrier());
+      BackupNode.await(log.barrier());
     }
     List<AppendOutcome> all = outcomes.stream().map(BackupNode::await).toList();
-    var unused = committer(); // Another leader may have come and gone.
+    var unused = log(); // Another leader may have come and gone.
     return all;
   }
 
-  private GroupCommitter committer() {
+  private RaftGroupLog log() {
     RaftGroupInfo group = image().group(raftGroup);
     Partition open =
         group == null
@@ -55,7 +54,7 @@ record LocalLeaderLog(BackupNode node, long raftGroup, BackupNode.Leadership lea
       throw FlotillaException.notLeader(
           "node " + node.router().nodeId() + " does not lead it", null);
     }
-    return open.committer();
+    return open.raftLog();
   }
 
   @Override
@@ -67,7 +66,7 @@ record LocalLeaderLog(BackupNode node, long raftGroup, BackupNode.Leadership lea
   public void holdCompaction(PartitionId partition, boolean hold) {
     Partition open = node.partitions().get(partition);
     if (open != null) {
-      open.cleanup().holdCompaction(hold);
+      open.holdCompaction(hold);
     }
   }
 

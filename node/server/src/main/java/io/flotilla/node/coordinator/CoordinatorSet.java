@@ -10,7 +10,6 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.metrics.Latency;
 import io.flotilla.node.model.Coordinators;
-import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
@@ -168,11 +167,12 @@ public final class CoordinatorSet implements AutoCloseable {
     int number = Coordinators.of(command.getGroup());
     Function<Partition, CompletableFuture<AppendOutcome>> propose =
         led -> {
-          FeatureLevel.requireSeen(command, metadata.get().featureLevel());
           Coordinator.requireAllowed(command, metadata.get());
           long generationMin = metadata.get().generationMin(number);
           var stamped = command.toBuilder().setGenerationMin(generationMin).build();
-          return led.committer().consumerGroupCommand(led.id(), stamped, time.unixMs());
+          return led.propose(
+              led.command().setConsumerGroup(stamped).setAgreedTimeUnixMs(time.unixMs()).build(),
+              "");
         };
     return queues
         .get(number)
@@ -335,7 +335,7 @@ public final class CoordinatorSet implements AutoCloseable {
       int number, long owner, Message request, Supplier<CompletableFuture<T>> read) {
     Supplier<CompletableFuture<T>> confirm =
         () ->
-            send(number, led -> led.committer().barrier())
+            send(number, led -> led.raftLog().barrier())
                 .thenCompose(done -> turns.submit(owner, false, 0, read));
     return inTurn(owner, request, () -> queues.get(number).submit(owner, "", 0, confirm));
   }

@@ -7,9 +7,12 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.flotilla.node.core.log.CompactionPlan;
 import io.flotilla.node.core.log.CompactionRules;
 import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.Compact;
 import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.task.TaskThread;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -63,7 +66,7 @@ final class Compactor {
 
   /** For each Raft group that has a step or its pause in progress, the jobs that wait. */
   @GuardedBy("this")
-  private final Map<GroupCommitter, Deque<Job>> waiting = new HashMap<>();
+  private final Map<RaftGroupLog, Deque<Job>> waiting = new HashMap<>();
 
   private final TaskThread thread;
   private final CleanupLog log;
@@ -82,14 +85,14 @@ final class Compactor {
   synchronized void check(String topic, Partition partition, CompactionRules rules, long nowMs) {
     Job job = running.get(partition.id());
     if (job == null) {
-      CompactionPlan plan = partition.cleanup().compactionPlan(rules, nowMs);
+      CompactionPlan plan = partition.rows().compactionPlan(rules, nowMs);
       if (!plan.due()) {
         return;
       }
       LOG.debug("compaction begins partition={} to={}", partition.id(), plan.upTo());
       job = new Job(topic, partition, plan.upTo());
       running.put(partition.id(), job);
-      GroupCommitter group = partition.committer();
+      RaftGroupLog group = partition.raftLog();
       if (!waiting.containsKey(group)) {
         thread.execute(() -> step(group));
       }
@@ -110,7 +113,7 @@ final class Compactor {
         .sum();
   }
 
-  private synchronized void step(GroupCommitter group) {
+  private synchronized void step(RaftGroupLog group) {
     Deque<Job> jobs = requireNonNull(waiting.get(group));
     jobs.removeIf(job -> !job.equals(running.get(job.partition.id())));
     if (jobs.isEmpty()) {
@@ -125,20 +128,20 @@ final class Compactor {
     jobs.remove(job);
     boolean current = image.get().featureLevel() >= SMALL_STEPS_LEVEL;
     job.step.setSmall(current).setDateTombstonesLast(current);
-    if (job.partition.cleanup().isCompactionHeld()) {
+    if (job.partition.isCompactionHeld()) {
       job.round.endPass();
     }
     long beganNanos = System.nanoTime();
+    job.step.setUpToOffset(job.round.stepEnd());
     var unused =
         job.partition
-            .cleanup()
-            .compact(job.step.setUpToOffset(job.round.stepEnd()).build())
+            .propose(job.partition.command().setCompact(job.step).build(), "")
             .thenCompose(
-                more -> { // On the apply thread, right after the step.
-                  long applyNanos = job.partition.lastApplyNanos();
+                outcome -> { // On the apply thread, right after the step.
+                  long applyNanos = group.lastApplyNanos();
                   long commitNanos = Math.max(0, System.nanoTime() - beganNanos - applyNanos);
                   return CompletableFuture.supplyAsync(
-                      () -> applied(job, more, applyNanos, commitNanos), thread);
+                      () -> applied(job, outcome, applyNanos, commitNanos), thread);
                 })
             .exceptionally(fault -> interrupted(job, fault))
             .thenApply(pause -> thread.after(pause, () -> step(group)));
@@ -147,23 +150,27 @@ final class Compactor {
   /** A new run of the backup holds a partition until it has no superseded events. Those must go. */
   private boolean mayStep(Partition partition) {
     PartitionState state = partition.state();
-    return !partition.cleanup().isCompactionHeld()
+    return !partition.isCompactionHeld()
         || (state.getBackup().getRun() < image.get().backup().getRun()
             && state.getCompaction().getSupersededEvents() > 0);
   }
 
   /** Returns the pause before the group's next step. */
-  private synchronized Duration applied(Job job, boolean more, long applyNanos, long commitNanos) {
+  private synchronized Duration applied(
+      Job job, AppendOutcome outcome, long applyNanos, long commitNanos) {
+    if (outcome.getError() != ErrorReason.ERROR_REASON_UNSPECIFIED) {
+      throw new FlotillaException(outcome.getError(), "a step of compaction was refused");
+    }
     int bytes = job.step.getBytesMax();
     bytes = applyNanos > commitNanos ? bytes / 2 : bytes + bytes / 8;
     job.step.setBytesMax(Ints.constrainToRange(bytes, STEP_BYTES_MIN, STEP_BYTES_MAX));
-    if (job.round.continues(job.partition.state(), more)) {
-      requireNonNull(waiting.get(job.partition.committer())).add(job);
+    if (job.round.continues(job.partition.state(), outcome.getMore())) {
+      requireNonNull(waiting.get(job.partition.raftLog())).add(job);
     } else {
       running.remove(job.partition.id(), job);
       log.add(job.topic, job.partition.id(), job.round.removedEvents());
     }
-    int restFactor = job.partition.replica().hasLaggingFollower() ? LAGGING_REST_FACTOR : 1;
+    int restFactor = job.partition.raftLog().hasLaggingFollower() ? LAGGING_REST_FACTOR : 1;
     return Duration.ofNanos(Math.max(0, restFactor * applyNanos - commitNanos));
   }
 

@@ -9,9 +9,12 @@ import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.disk.RaftGroupRows;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;
+import io.flotilla.proto.state.v1.Drop;
+import io.flotilla.proto.state.v1.PartitionCommand;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,16 +31,16 @@ final class DroppedPartitions {
 
   private final RaftHost raft;
   private final Store store;
-  private final GroupCommitters committers;
+  private final Function<Replica, RaftGroupLog> logs;
   private final Set<PartitionId> underWay = ConcurrentHashMap.newKeySet();
 
   /** Partitions dropped by their Raft group's log. The local metadata may still list them. */
   private final Set<PartitionId> dropped = ConcurrentHashMap.newKeySet();
 
-  DroppedPartitions(RaftHost raft, Store store, GroupCommitters committers) {
+  DroppedPartitions(RaftHost raft, Store store, Function<Replica, RaftGroupLog> logs) {
     this.raft = raft;
     this.store = store;
-    this.committers = committers;
+    this.logs = logs;
   }
 
   void add(PartitionId id) {
@@ -73,10 +76,10 @@ final class DroppedPartitions {
     if (!underWay.add(id)) {
       return;
     }
+    PartitionCommand.Builder drop = PartitionCommand.newBuilder().setPartitionId(id.toLong());
     var unused =
-        committers
-            .of(replica)
-            .drop(id)
+        logs.apply(replica)
+            .propose(drop.setDrop(Drop.getDefaultInstance()).build())
             .whenComplete(
                 (outcome, fault) -> {
                   underWay.remove(id);

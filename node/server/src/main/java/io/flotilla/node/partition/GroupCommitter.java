@@ -3,23 +3,15 @@ package io.flotilla.node.partition;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.flotilla.node.core.log.ScheduleChanges;
-import io.flotilla.node.core.log.WorkChanges;
+import io.flotilla.node.core.log.CommandKind;
 import io.flotilla.node.metrics.TrafficMeters;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.raft.group.ProposalException;
-import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
-import io.flotilla.proto.state.v1.Compact;
-import io.flotilla.proto.state.v1.ConsumerGroupCommand;
-import io.flotilla.proto.state.v1.Drop;
-import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.RaftGroupCommand;
 import io.flotilla.proto.state.v1.RaftGroupOutcome;
-import io.flotilla.proto.state.v1.Trim;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -46,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * bytes for each (deficit round robin). So a busy partition does not starve the others in its
  * group.
  */
-public final class GroupCommitter {
+final class GroupCommitter {
 
   /** Maximum number of entries of one Raft group that are proposed and not yet applied. */
   static final int ENTRIES_IN_FLIGHT_MAX = 4;
@@ -66,31 +58,11 @@ public final class GroupCommitter {
   /** Overhead of a command in bytes: its framing in the entry, and its memory while queued. */
   private static final int COMMAND_OVERHEAD = 64;
 
-  /** Dropping a partition takes about as long as applying a batch of this many bytes. */
-  private static final int DROP_BYTES = 8 << 10;
-
-  /** Likewise for an eviction, which counts the rows since the last mark. */
-  private static final int EVICT_BYTES = 128 << 10;
-
-  /** Likewise for a change of a consumer group. So an entry of 2 MiB has about 500 at most. */
-  private static final int CONSUMER_GROUP_BYTES = 4 << 10;
-
-  private record Pending(PartitionCommand command, CompletableFuture<AppendOutcome> future) {
-    /**
-     * The command's cost: its size in the entry, plus the bytes read to apply it. Reads count
-     * because the whole group waits for a compaction step.
-     */
-    long bytes() {
-      return (long) command.getSerializedSize()
-          + COMMAND_OVERHEAD
-          + command.getCompact().getBytesMax()
-          + (command.hasCommittedOffset() ? WorkChanges.cost(command.getCommittedOffset()) : 0)
-          + ScheduleChanges.cost(command)
-          + (command.hasEvict() ? EVICT_BYTES : 0)
-          + (command.hasConsumerGroup() ? CONSUMER_GROUP_BYTES : 0)
-          + (command.hasDrop() || command.hasBeginBackup() ? DROP_BYTES : 0);
-    }
-  }
+  /**
+   * @param bytes the cost: the command's size in the entry, and the work of applying it
+   */
+  private record Pending(
+      PartitionCommand command, long bytes, CompletableFuture<AppendOutcome> future) {}
 
   /** A partition's queue, and the bytes that it may still send in its turn (its deficit). */
   private static final class Turn {
@@ -123,7 +95,7 @@ public final class GroupCommitter {
   private final Executor pumps;
   private final int entryBytesMax;
   private final int entriesInFlightMax;
-  private final Supplier<@Nullable FlotillaException> rejection;
+
   private final TrafficMeters traffic;
 
   /** See {@link io.flotilla.node.core.log.Histories}. JSON numbers hold 53 bits exactly. */
@@ -156,7 +128,6 @@ public final class GroupCommitter {
   /**
    * @param log proposes an entry to the Raft group; completes when it is applied
    * @param time the leader's clock, which timestamps each entry
-   * @param rejection returns the error that currently rejects appends; null if they are allowed
    * @param pumps runs the next proposal after one has completed, because the completing thread must
    *     not be blocked
    */
@@ -167,7 +138,6 @@ public final class GroupCommitter {
       Executor pumps,
       int entryBytesMax,
       int entriesInFlightMax,
-      Supplier<@Nullable FlotillaException> rejection,
       TrafficMeters traffic) {
     this.log = log;
     this.time = time;
@@ -176,7 +146,7 @@ public final class GroupCommitter {
     this.pumps = pumps;
     this.entryBytesMax = entryBytesMax;
     this.entriesInFlightMax = entriesInFlightMax;
-    this.rejection = rejection;
+
     this.traffic = traffic;
   }
 
@@ -186,80 +156,20 @@ public final class GroupCommitter {
   }
 
   /**
-   * Queues a batch. Completes with the outcome on the apply thread, or fails with a
+   * Queues a command. Completes with the outcome on the apply thread, or fails with a
    * FlotillaException.
    *
    * @param closed returns an error if the topic is closed. It is asked under the queue's lock, so
    *     that no batch follows the last backup before a deletion
    */
-  CompletableFuture<AppendOutcome> append(
-      PartitionId partition, AppendBatch batch, Supplier<@Nullable FlotillaException> closed) {
-    FlotillaException refused = rejection.get();
-    if (refused != null) {
-      return CompletableFuture.failedFuture(refused);
-    }
-    return submit(commandFor(partition).setAppend(batch).build(), closed);
-  }
-
-  /** Queues a trim. Completes like {@link #append}. */
-  CompletableFuture<AppendOutcome> trim(PartitionId partition, Trim trim) {
-    return submit(commandFor(partition).setTrim(trim).build());
-  }
-
-  /** Queues a compaction step. Completes like {@link #append}. */
-  CompletableFuture<AppendOutcome> compact(PartitionId partition, Compact step) {
-    return submit(commandFor(partition).setCompact(step).build());
-  }
-
-  /** Queues a committed-offset command, even if a disk is full. Completes like {@link #append}. */
-  CompletableFuture<AppendOutcome> offsetCommand(
-      PartitionId partition, OffsetCommand command, Supplier<@Nullable FlotillaException> closed) {
-    return submit(commandFor(partition).setCommittedOffset(command).build(), closed);
-  }
-
-  /** Queues a coordinator's command, even if a disk is full. Completes like {@link #append}. */
-  public CompletableFuture<AppendOutcome> consumerGroupCommand(
-      PartitionId partition, ConsumerGroupCommand command, long agreedMs) {
-    return submit(
-        commandFor(partition).setConsumerGroup(command).setAgreedTimeUnixMs(agreedMs).build());
-  }
-
-  /**
-   * Queues a command of the backup, of a restore, or for scheduled events. Only one that stores
-   * events waits for a full disk. Completes like {@link #append}.
-   */
-  public CompletableFuture<AppendOutcome> command(PartitionCommand command) {
-    return command(command, () -> null);
-  }
-
-  CompletableFuture<AppendOutcome> command(
-      PartitionCommand command, Supplier<@Nullable FlotillaException> closed) {
-    boolean stores =
-        command.getImportBatches().getBatchesCount() > 0 || ScheduleChanges.storesEvents(command);
-    FlotillaException refused = stores ? rejection.get() : null;
-    return refused == null ? submit(command, closed) : CompletableFuture.failedFuture(refused);
-  }
-
-  /** Queues the deletion of a partition. Completes like {@link #append}. */
-  CompletableFuture<AppendOutcome> drop(PartitionId partition) {
-    return submit(commandFor(partition).setDrop(Drop.getDefaultInstance()).build());
-  }
-
-  private static PartitionCommand.Builder commandFor(PartitionId partition) {
-    return PartitionCommand.newBuilder().setPartitionId(partition.toLong());
-  }
-
-  private CompletableFuture<AppendOutcome> submit(PartitionCommand wanted) {
-    return submit(wanted, () -> null);
-  }
-
-  private CompletableFuture<AppendOutcome> submit(
+  CompletableFuture<AppendOutcome> submit(
       PartitionCommand wanted, Supplier<@Nullable FlotillaException> closed) {
     int bytes = wanted.getSerializedSize() + COMMAND_OVERHEAD;
     if (bytes > entryBytesMax) { // Its entry would fail, and with it the barriers of others.
       return CompletableFuture.failedFuture(ProposalException.tooLarge(bytes, entryBytesMax));
     }
-    Pending pending = new Pending(wanted, new CompletableFuture<>());
+    Pending pending =
+        new Pending(wanted, bytes + CommandKind.of(wanted).applyBytes(), new CompletableFuture<>());
     synchronized (this) {
       FlotillaException refused = closed.get();
       if (refused != null) {
@@ -283,7 +193,7 @@ public final class GroupCommitter {
    * here. That proves that this replica was still the leader, and has all writes acknowledged
    * before the call. Concurrent callers share an entry.
    */
-  public CompletableFuture<Void> barrier() {
+  CompletableFuture<Void> barrier() {
     CompletableFuture<Void> barrier = new CompletableFuture<>();
     synchronized (this) {
       barriers.add(barrier);

@@ -2,6 +2,7 @@ package io.flotilla.node.partition;
 
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.proto.state.v1.AppendBatch;
+import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.task.Slots;
 
@@ -12,6 +13,15 @@ import io.flotilla.task.Slots;
  * @param node the limit for all partitions of this node
  */
 record InFlightBytes(Slots partition, Slots node) {
+
+  /** The heap of a queued command, beyond its size. */
+  private static final int COMMAND_BYTES = 128;
+
+  static long of(PartitionCommand command) {
+    return command.hasAppend()
+        ? of(command.getAppend())
+        : (long) command.getSerializedSize() + COMMAND_BYTES;
+  }
 
   /** The size of a batch as it arrived. Its request stays on the heap until it is applied. */
   static long of(AppendBatch append) {

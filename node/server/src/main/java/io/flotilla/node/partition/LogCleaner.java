@@ -11,6 +11,7 @@ import io.flotilla.proto.state.v1.EndBackup;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.RestoreJob;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
+import io.flotilla.proto.state.v1.Trim;
 import io.flotilla.task.TaskThread;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -175,12 +176,12 @@ public final class LogCleaner implements AutoCloseable {
         && progress.getRun() <= now.backup().getRun()
         && !now.backsUp(clusterId.get())) {
       PartitionCommand end =
-          PartitionCommand.newBuilder()
-              .setPartitionId(partition.id().toLong())
+          partition
+              .command()
               .setEndBackup(EndBackup.newBuilder().setRun(now.backup().getRun()))
               .build();
-      partition.cleanup().holdCompaction(false);
-      var unused = partition.committer().command(end); // The next check repeats a failed one.
+      partition.holdCompaction(false);
+      var unused = partition.propose(end, ""); // The next check repeats a failed one.
     }
   }
 
@@ -208,12 +209,13 @@ public final class LogCleaner implements AutoCloseable {
         topic,
         partition.id().partition(),
         Duration.ofMillis(ahead));
+    Trim.Builder reset =
+        Trim.newBuilder().setUpToOffset(partition.logStartOffset()).setTimeUnixMs(nowMs);
     var unused =
         partition
-            .cleanup()
-            .takeBackTo(nowMs)
+            .propose(partition.command().setTrim(reset).build(), "")
             .whenComplete(
-                (start, fault) -> {
+                (outcome, fault) -> {
                   if (fault != null) {
                     LOG.debug(
                         "could not correct future append times partition={}",
@@ -225,7 +227,8 @@ public final class LogCleaner implements AutoCloseable {
 
   private void trim(String topic, Partition partition, RetentionLimits limits, long nowMs) {
     long logStart = partition.logStartOffset();
-    long point = partition.cleanup().trimPoint(limits, nowMs);
+    long mark = partition.rows().trimPoint(limits, nowMs);
+    long point = mark > logStart ? mark : partition.rows().overdueEnd(limits, nowMs);
     if (point <= logStart) {
       return;
     }

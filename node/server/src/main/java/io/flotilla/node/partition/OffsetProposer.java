@@ -15,8 +15,6 @@ import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.types.v1.StoredBatch;
-import io.flotilla.task.Slots;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -29,42 +27,24 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OffsetProposer {
 
-  /**
-   * The limit on bytes of commands in flight, so that a stuck partition cannot queue them forever.
-   */
-  private static final long IN_FLIGHT_BYTES_MAX = 1 << 20;
-
-  private static final Duration RETRY_AFTER = Duration.ofMillis(50);
-
   private final Partition partition;
-  private final GroupCommitter committer;
+
   private final View view;
   private final Set<String> unread = ConcurrentHashMap.newKeySet();
-  private final Slots inFlight = new Slots(IN_FLIGHT_BYTES_MAX);
 
-  OffsetProposer(Partition partition, GroupCommitter committer, View view) {
+  OffsetProposer(Partition partition, View view) {
     this.partition = partition;
-    this.committer = committer;
+
     this.view = view;
   }
 
   /** Completes and fails like an append. A rejected command fails with the reason. */
   public CompletableFuture<AppendOutcome> propose(OffsetCommand command) {
-    CompletableFuture<AppendOutcome> refused = partition.refusesWrite();
-    if (refused != null) {
-      return refused;
-    }
-    long bytes = command.getSerializedSize();
+
     // A dispatcher has one command in flight, so it needs no share of its own.
     String user = command.hasWork() ? "work" : Owners.name(command.getOwner());
-    if (!inFlight.tryAcquire(user, bytes)) {
-      return CompletableFuture.failedFuture(
-          FlotillaException.throttled(
-              "too many commits are in flight to partition " + partition.id(), RETRY_AFTER));
-    }
-    return committer
-        .offsetCommand(partition.id(), command, partition::writeError)
-        .whenComplete((outcome, fault) -> inFlight.release(user, bytes))
+    return partition
+        .propose(partition.command().setCommittedOffset(command).build(), user)
         .thenApply(outcome -> accepted(command, outcome));
   }
 

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
+import io.flotilla.node.core.log.CommandKind;
 import io.flotilla.node.core.log.EvictedPart;
 import io.flotilla.node.core.log.Histories;
 import io.flotilla.node.core.log.LogDigest;
@@ -18,6 +19,7 @@ import io.flotilla.node.raft.group.ProposalException;
 import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.Trim;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -25,6 +27,7 @@ import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -39,15 +42,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Partition {
 
-  private static final Duration RETRY_AFTER = Duration.ofMillis(50);
+  /** A pause of compaction ends by itself, in case its owner has failed. */
+  private static final Duration HOLD_MAX = Duration.ofMinutes(10);
 
   private final PartitionId id;
   private final Replica replica;
-  private final GroupCommitter committer;
+  private final RaftGroupLog log;
   final LogReader reader;
   private final OffsetProposer committedOffsets;
   private final BatchLimits limits;
-  private final InFlightBytes inFlight;
+  private final Map<CommandKind.Limit, InFlightBytes> inFlight;
   final HighWatermark highWatermark;
   private final AtomicBoolean suspect = new AtomicBoolean();
   private final LongAdder corruptReads;
@@ -56,18 +60,17 @@ public final class Partition {
   private final RestoreGate gate;
 
   private final BlockCache blocks;
-  private final PartitionCleanup cleanup;
+  private volatile long compactionHeldUntilNanos = System.nanoTime();
   private final LeaderCompression compression = new LeaderCompression();
   final AtomicReference<PartitionState> sized =
       new AtomicReference<>(PartitionState.getDefaultInstance()); // set by PartitionSet
 
   Partition(
       PartitionId id,
-      Replica replica,
-      GroupCommitter committer,
+      RaftGroupLog log,
       View view,
       BatchLimits limits,
-      InFlightBytes inFlight,
+      Map<CommandKind.Limit, InFlightBytes> inFlight,
       LongAdder corruptReads,
       TailCache.Tail tail,
       TopicTraffic traffic,
@@ -79,14 +82,14 @@ public final class Partition {
     this.gate = gate;
     this.traffic = traffic;
     this.tail = tail;
-    this.replica = replica;
-    this.committer = committer;
+    this.replica = log.replica;
+    this.log = log;
     this.limits = limits;
     this.inFlight = inFlight;
     this.corruptReads = corruptReads;
-    this.committedOffsets = new OffsetProposer(this, committer, view);
+    this.committedOffsets = new OffsetProposer(this, view);
     this.reader = new LogReader(view, id);
-    this.cleanup = new PartitionCleanup(this, reader);
+
     PartitionState state = reader.state();
     this.highWatermark = new HighWatermark(state.getLogStartOffset(), state.getNextOffset());
   }
@@ -119,7 +122,11 @@ public final class Partition {
 
   /** Bytes that were accepted here and are not yet applied. */
   public long inFlightBytes() {
-    return inFlight.partition().used();
+    return inFlight(CommandKind.Limit.EVENTS).partition().used();
+  }
+
+  InFlightBytes inFlight(CommandKind.Limit limit) {
+    return requireNonNull(inFlight.get(limit));
   }
 
   /** Whether the partition is closed: the topic was deleted, or this node is stopping. */
@@ -127,55 +134,33 @@ public final class Partition {
     return highWatermark.closed();
   }
 
+  /** An empty command for this partition. */
+  public PartitionCommand.Builder command() {
+    return PartitionCommand.newBuilder().setPartitionId(id.toLong());
+  }
+
   /**
-   * Appends a batch. Completes once it is on the disks of a majority and applied here. Futures
-   * complete in order on Raft's threads, so callbacks must only hand work off. Fails immediately
-   * with a {@link FlotillaException} for NOT_LEADER, LEADER_UNKNOWN, THROTTLED or DISK_FULL; then
-   * nothing was written. Fails later with OUTCOME_UNKNOWN, or with the log's rejection.
+   * Commits a command of this partition. Completes with its outcome, which may be a rejection, once
+   * it is on the disks of a majority and applied here. Futures complete in order on Raft's threads,
+   * so callbacks must only hand work off. Fails at once if this node does not lead, or the rules of
+   * its {@link CommandKind} forbid it; then nothing was written. Fails later with OUTCOME_UNKNOWN.
    *
-   * @param user whose share of the bytes in flight the batch takes; empty without a login
+   * @param user whose share of the bytes in flight it takes; empty without a login
    */
+  public CompletableFuture<AppendOutcome> propose(PartitionCommand command, String user) {
+    return log.propose(command, user, this);
+  }
+
+  /** Proposes a batch. If the log rejects it, the future fails. */
   public CompletableFuture<Appended> append(AppendBatch batch, String user) {
-    CompletableFuture<Appended> refused = refusesWrite();
-    if (refused != null) {
-      return refused;
-    }
-    long bytes = InFlightBytes.of(batch);
-    if (!inFlight.tryTake(user, bytes)) {
-      return CompletableFuture.failedFuture(
-          FlotillaException.throttled(
-              "too many bytes are in flight to partition " + id + " or through this node",
-              RETRY_AFTER));
-    }
     long begin = System.nanoTime();
     CompletableFuture<Appended> result = new CompletableFuture<>();
     var unused =
-        committer
-            .append(id, batch, this::writeError)
+        propose(command().setAppend(batch).build(), user)
             .whenComplete(
-                (outcome, fault) -> {
-                  inFlight.giveBack(user, bytes);
-                  complete(result, batch, outcome, fault, System.nanoTime() - begin);
-                });
+                (outcome, fault) ->
+                    complete(result, batch, outcome, fault, System.nanoTime() - begin));
     return result;
-  }
-
-  /** The failure of a client's write, if this is not the leader or a restore fills the topic. */
-  <T> @Nullable CompletableFuture<T> refusesWrite() {
-    FlotillaException restoring = writeError();
-    return restoring != null
-        ? CompletableFuture.failedFuture(restoring)
-        : leads() ? null : notLeader();
-  }
-
-  /** Why the topic takes no writes; null if it does. */
-  @Nullable FlotillaException writeError() {
-    return gate.ofWrite(requireNonNull(sized.get()).getBackup());
-  }
-
-  /** How long the last entry of its Raft group took to apply. */
-  long lastApplyNanos() {
-    return replica.lastApplyNanos();
   }
 
   /** Whether a restore keeps clients out. */
@@ -195,7 +180,8 @@ public final class Partition {
       @Nullable Throwable fault,
       long nanos) {
     if (outcome == null) {
-      result.completeExceptionally(fault == null ? ProposalException.rejection(null) : fault);
+      result.completeExceptionally(
+          fault == null ? ProposalException.rejection(null) : FlotillaException.unwrap(fault));
     } else if (outcome.getError() != ErrorReason.ERROR_REASON_UNSPECIFIED) {
       result.completeExceptionally(AppendRejection.of(id, batch, outcome));
     } else {
@@ -215,13 +201,25 @@ public final class Partition {
    */
   public CompletableFuture<Long> trim(long upToOffset) {
     boolean known = gate.image().get().featureLevel() >= MetadataLimits.BACKUP_LEVEL;
-    return cleanup.trim(
-        Trim.newBuilder().setUpToOffset(upToOffset).setDeleteBeforeGap(known).build());
+    Trim.Builder trim = Trim.newBuilder().setUpToOffset(upToOffset).setDeleteBeforeGap(known);
+    return propose(command().setTrim(trim).build(), "")
+        .thenApply(
+            outcome -> {
+              if (outcome.getError() != ErrorReason.ERROR_REASON_UNSPECIFIED) {
+                throw FlotillaException.outOfRange(
+                    upToOffset, outcome.getLogStartOffset(), highWatermark());
+              }
+              return outcome.getLogStartOffset();
+            });
   }
 
-  /** Retention and compaction. */
-  public PartitionCleanup cleanup() {
-    return cleanup;
+  /** Stops or resumes compaction, while the backup begins or replaces segments. */
+  public void holdCompaction(boolean hold) {
+    compactionHeldUntilNanos = System.nanoTime() + (hold ? HOLD_MAX.toNanos() : 0);
+  }
+
+  public boolean isCompactionHeld() {
+    return System.nanoTime() - compactionHeldUntilNanos < 0;
   }
 
   /** The committed offsets of consumer groups in this partition. */
@@ -231,7 +229,7 @@ public final class Partition {
 
   /** After THROTTLED: runs the signal once when there is capacity. It must only hand work off. */
   public void awaitRoom(AppendBatch batch, String user, Runnable signal) {
-    inFlight.awaitRoom(user, InFlightBytes.of(batch), signal);
+    inFlight(CommandKind.Limit.EVENTS).awaitRoom(user, InFlightBytes.of(batch), signal);
   }
 
   /**
@@ -339,8 +337,7 @@ public final class Partition {
     if (restoring != null) {
       return CompletableFuture.failedFuture(restoring);
     }
-    return committer
-        .barrier()
+    return log.barrier()
         .handle(
             (done, fault) -> {
               if (fault != null) {
@@ -377,8 +374,19 @@ public final class Partition {
     return ReplicaStatus.of(this, replica.status(), requireNonNull(sized.get()));
   }
 
-  public GroupCommitter committer() {
-    return committer;
+  /** The log of its Raft group, which other partitions may share. */
+  public RaftGroupLog raftLog() {
+    return log;
+  }
+
+  /** Like {@link #state}, from memory. The list of the backup's segments may have changed since. */
+  public PartitionState cachedState() {
+    return requireNonNull(sized.get());
+  }
+
+  /** This replica's rows. Reading them blocks on disk I/O. */
+  public LogReader rows() {
+    return reader;
   }
 
   Replica replica() {

@@ -5,6 +5,7 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.log.CarriedPartitions;
+import io.flotilla.node.core.log.CommandKind.Limit;
 import io.flotilla.node.core.log.LogListener;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.metadata.MetadataImage;
@@ -24,6 +25,7 @@ import io.flotilla.task.Slots;
 import io.flotilla.task.TaskThread;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -31,10 +33,12 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -56,12 +60,18 @@ public final class PartitionSet implements LogListener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionSet.class);
   private static final Duration RECONCILE_EVERY = Duration.ofSeconds(5);
 
+  /** The bytes in flight of one partition's commits, and of all scheduled events. */
+  private static final long COMMIT_BYTES_MAX = 2 << 20;
+
+  private static final long SCHEDULED_BYTES_MAX = 8 << 20;
+
   private final RaftHost raft;
   private final Store store;
   private final PartitionConfig config;
   private final BatchLimits limits;
   private final Supplier<MetadataImage> wanted;
   private final Slots nodeInFlight;
+  private final Slots unlimited = new Slots(Long.MAX_VALUE);
   private final TailCache tails;
   private final BlockCache blocks;
   private final Map<PartitionId, Partition> open = new ConcurrentHashMap<>();
@@ -69,7 +79,9 @@ public final class PartitionSet implements LogListener, AutoCloseable {
   private final LongAdder corruptReads = new LongAdder();
   private final AtomicBoolean due = new AtomicBoolean();
   private final ExecutorService pumps;
-  private final GroupCommitters committers;
+  private final Slots scheduledInFlight = new Slots(SCHEDULED_BYTES_MAX);
+  private final Function<Replica, GroupCommitter> newCommitter;
+  private final Map<Long, RaftGroupLog> logs = new HashMap<>(); // confined to the loop
   private final DroppedPartitions dropped;
   private final HostedRaftGroups hosted;
   private volatile BooleanSupplier knowsAll = () -> false;
@@ -106,11 +118,19 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     this.tails = new TailCache(config.tailCacheBytes(), time);
     this.blocks = BlockCache.forHeap(time);
     this.nodeInFlight = new Slots(config.nodeInFlightBytesMax());
-    this.pumps = GroupCommitters.newThreads();
-    this.committers =
-        new GroupCommitters(
-            raftConfig, time, pumps, group -> DiskRefusal.of(group, disks, wanted), () -> traffic);
-    this.dropped = new DroppedPartitions(raft, store, committers);
+    int threads = Math.max(2, Runtime.getRuntime().availableProcessors() / 2);
+    this.pumps = Executors.newFixedThreadPool(threads, TaskThread.daemons("flotilla-propose"));
+    this.newCommitter =
+        replica ->
+            new GroupCommitter(
+                replica::propose,
+                time,
+                CommitDelay.OF_MACHINE,
+                pumps,
+                raftConfig.entryBytesMax(),
+                GroupCommitter.ENTRIES_IN_FLIGHT_MAX,
+                traffic);
+    this.dropped = new DroppedPartitions(raft, store, this::logOf);
     this.hosted = new HostedRaftGroups(raft);
   }
 
@@ -333,7 +353,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
       }
     }
     if (!closed) {
-      hosted.close(image, caughtUp, due::get).forEach(committers::remove);
+      hosted.close(image, caughtUp, due::get).forEach(logs::remove);
     }
     if (fault != null) {
       throw fault;
@@ -374,13 +394,30 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     }
   }
 
+  /** A new local replica, as after a recovery, gets a new log. */
+  private RaftGroupLog logOf(Replica replica) {
+    return logs.compute(
+        replica.group(),
+        (group, known) ->
+            known != null && known.replica == replica
+                ? known
+                : new RaftGroupLog(replica, newCommitter.apply(replica), wanted, disks));
+  }
+
+  private Map<Limit, InFlightBytes> newLimits() {
+    return Map.of(
+        Limit.EVENTS, new InFlightBytes(new Slots(config.inFlightBytesMax()), nodeInFlight),
+        Limit.COMMITS, new InFlightBytes(new Slots(COMMIT_BYTES_MAX), unlimited),
+        Limit.SCHEDULED, new InFlightBytes(unlimited, scheduledInFlight));
+  }
+
   private synchronized void openPartitions(
       RaftGroupInfo group, Replica replica, MetadataImage image) {
     if (suspended.contains(group.group()) || hosted.isStopped(group.group(), image)) {
       return;
     }
-    GroupCommitter committer = committers.of(replica);
-    committer.shared(group.shared());
+    RaftGroupLog log = logOf(replica);
+    log.committer.shared(group.shared());
     int openBefore = open.size();
     for (PartitionId id : group.partitions()) {
       if (open.containsKey(id)) {
@@ -389,11 +426,10 @@ public final class PartitionSet implements LogListener, AutoCloseable {
       Partition partition =
           new Partition(
               id,
-              replica,
-              committer,
+              log,
               store,
               limits,
-              new InFlightBytes(new Slots(config.inFlightBytesMax()), nodeInFlight),
+              newLimits(),
               corruptReads,
               tails.of(id),
               traffic.topic(id.topicId()),

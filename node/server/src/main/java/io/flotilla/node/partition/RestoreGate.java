@@ -38,6 +38,24 @@ public record RestoreGate(int topicId, Supplier<MetadataImage> image) {
         : ofWrite();
   }
 
+  /** The error for an import; null if a restore fills the topic. */
+  @Nullable FlotillaException ofImport() {
+    TopicInfo topic = image.get().topic(topicId);
+    if (topic == null) {
+      return FlotillaException.notLeader("topic " + topicId + " is not known here", null);
+    }
+    return topic.isRestoring()
+        ? null
+        : FlotillaException.invalid("topic \"" + topic.name() + "\" is not being restored");
+  }
+
+  /** The error for a coordinator's command; null in the topic of the coordinators. */
+  @Nullable FlotillaException ofCoordinator() {
+    return image.get().isHidden(topicId)
+        ? null
+        : FlotillaException.notLeader("topic " + topicId + " has no coordinators", null);
+  }
+
   /** The error for a read; null if it is allowed, as on a standby. */
   public @Nullable FlotillaException ofRead() {
     TopicInfo topic = image.get().topic(topicId);

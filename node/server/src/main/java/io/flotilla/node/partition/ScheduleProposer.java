@@ -12,8 +12,6 @@ import io.flotilla.proto.state.v1.ScheduledPlace;
 import io.flotilla.proto.state.v1.ScheduledRow;
 import io.flotilla.proto.state.v1.ScheduledStage;
 import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.task.Slots;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
@@ -22,13 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** Schedules, cancels and reads events in the partitions that this node leads. Thread-safe. */
 public final class ScheduleProposer {
 
-  /** The limit on bytes of commands in flight, so that stuck partitions cannot fill the heap. */
-  private static final long IN_FLIGHT_BYTES_MAX = 8 << 20;
-
-  private static final Duration RETRY_AFTER = Duration.ofMillis(50);
-
   private final ScheduleTimer timer;
-  private final Slots inFlight = new Slots(IN_FLIGHT_BYTES_MAX);
 
   public ScheduleProposer(ScheduleTimer timer) {
     this.timer = timer;
@@ -41,10 +33,7 @@ public final class ScheduleProposer {
    */
   public CompletableFuture<ScheduleOutcome> propose(
       Partition partition, LongFunction<ScheduleCommand> atTime) {
-    CompletableFuture<ScheduleOutcome> refused = partition.refusesWrite();
-    if (refused != null) {
-      return refused;
-    }
+
     long nowMs = timer.nowMs();
     PartitionCommand command =
         PartitionCommand.newBuilder()
@@ -52,16 +41,8 @@ public final class ScheduleProposer {
             .setSchedule(atTime.apply(nowMs))
             .setAgreedTimeUnixMs(nowMs)
             .build();
-    long bytes = command.getSerializedSize() + ScheduleChanges.cost(command);
-    String user = Owners.name(command.getSchedule().getOwner());
-    if (!inFlight.tryAcquire(user, bytes)) {
-      throw FlotillaException.throttled(
-          "too many scheduled events are in flight through this node", RETRY_AFTER);
-    }
     return partition
-        .committer()
-        .command(command, partition::writeError)
-        .whenComplete((outcome, fault) -> inFlight.release(user, bytes))
+        .propose(command, Owners.name(command.getSchedule().getOwner()))
         .thenApply(outcome -> accepted(partition, outcome, nowMs));
   }
 

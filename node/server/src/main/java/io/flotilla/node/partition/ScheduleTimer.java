@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -92,7 +91,7 @@ public final class ScheduleTimer implements AutoCloseable {
   }
 
   static ScheduleState state(Partition partition) {
-    return Objects.requireNonNull(partition.sized.get()).getSchedule();
+    return partition.cachedState().getSchedule();
   }
 
   private void sweep() {
@@ -139,15 +138,10 @@ public final class ScheduleTimer implements AutoCloseable {
   private void propose(Partition partition, PublishDue.Builder step, long nowMs) {
     long begin = System.nanoTime();
     PartitionCommand command =
-        PartitionCommand.newBuilder()
-            .setPartitionId(partition.id().toLong())
-            .setPublishDue(step)
-            .setAgreedTimeUnixMs(nowMs)
-            .build();
+        partition.command().setPublishDue(step).setAgreedTimeUnixMs(nowMs).build();
     var unused =
         partition
-            .committer()
-            .command(command)
+            .propose(command, "")
             .whenCompleteAsync(
                 (outcome, fault) -> answered(partition, outcome, fault, begin), thread);
     busy.add(partition);

@@ -4,16 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.common.collect.Sets;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import io.flotilla.proto.state.v1.AlterTopic;
-import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.LevelProto;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.OffsetCommand;
-import io.flotilla.proto.state.v1.RaftGroupCommand;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.retry.ErrorClass;
 import java.util.Collections;
@@ -105,40 +102,10 @@ class FeatureLevelTest {
         .hasMessageContaining("start this node with a newer version");
   }
 
-  /**
-   * The metadata leader checks the level, as do CoordinatorSet and LeaderOffsetCalls. BatchAppend
-   * checks only Kafka's batches. The backup's commands follow one of the metadata. If you give a
-   * level to another field of a partition's commands, check it where the command is proposed.
-   */
   @Test
-  void fieldsOfLaterLevelsExistOnlyWhereTheLevelIsChecked() {
+  void theFieldsOfMetadataCommandsKeepTheirLevels() {
     assertThat(levels(MetadataCommand.getDescriptor(), new HashSet<>())).isEqualTo(LEVELS);
     assertThat(Collections.max(LEVELS.values())).isEqualTo(FeatureLevel.newest());
-    assertThat(levels(RaftGroupCommand.getDescriptor(), new HashSet<>()))
-        .containsOnlyKeys(
-            Sets.union(
-                Set.of(
-                    "AppendBatch.known_producer_only",
-                    "Compact.small",
-                    "Trim.delete_before_gap",
-                    "Compact.date_tombstones_last",
-                    "PartitionCommand.begin_backup",
-                    "PartitionCommand.add_segment",
-                    "PartitionCommand.further_segments",
-                    "PartitionCommand.end_backup",
-                    "PartitionCommand.evict",
-                    "PartitionCommand.schedule",
-                    "PartitionCommand.publish_due",
-                    "PartitionCommand.import_scheduled",
-                    "PartitionCommand.import_batches",
-                    "PartitionCommand.import_offsets",
-                    "PartitionCommand.import_work",
-                    "OffsetState.no_offset",
-                    "OffsetState.work",
-                    "OffsetState.kafka"),
-                Sets.union(
-                    levels(OffsetCommand.getDescriptor(), new HashSet<>()).keySet(),
-                    levels(ConsumerGroupCommand.getDescriptor(), new HashSet<>()).keySet())));
   }
 
   @Test

@@ -17,7 +17,6 @@ import io.flotilla.proto.state.v1.Compact;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.RaftGroupCommand;
 import io.flotilla.proto.state.v1.RaftGroupOutcome;
-import io.flotilla.proto.state.v1.Trim;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.EventBatch;
 import java.time.Duration;
@@ -26,7 +25,6 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -65,7 +63,7 @@ class GroupCommitterTest {
   private final BlockingQueue<Runnable> due = new LinkedBlockingQueue<>();
   private double cpuLoad;
   private final List<CompletableFuture<AppendOutcome>> responses = new ArrayList<>();
-  private @Nullable FlotillaException rejection;
+
   private boolean closed;
   private int sequence;
   private final GroupCommitter committer =
@@ -76,7 +74,6 @@ class GroupCommitterTest {
           this::pump,
           ENTRY_BYTES_MAX,
           IN_FLIGHT_MAX,
-          () -> rejection,
           new TrafficMeters(meters, 1, new ManualTime()));
 
   @AfterEach
@@ -112,11 +109,14 @@ class GroupCommitterTest {
   private void append(PartitionId partition, int bytes) {
     EventBatch batch =
         EventBatch.newBuilder().setPayload(ByteString.copyFrom(new byte[bytes])).build();
-    responses.add(
-        committer.append(
-            partition,
-            AppendBatch.newBuilder().setBatch(batch).setFirstSequence(sequence++).build(),
-            () -> null));
+    submit(
+        partition,
+        PartitionCommand.newBuilder()
+            .setAppend(AppendBatch.newBuilder().setBatch(batch).setFirstSequence(sequence++)));
+  }
+
+  private void submit(PartitionId partition, PartitionCommand.Builder command) {
+    responses.add(committer.submit(command.setPartitionId(partition.toLong()).build(), () -> null));
   }
 
   private List<Integer> entries() {
@@ -263,7 +263,7 @@ class GroupCommitterTest {
     append(100);
     Compact step = Compact.newBuilder().setBytesMax(ENTRY_BYTES_MAX / 2 - 1_000).build();
     for (int partition = 0; partition < 3; partition++) {
-      responses.add(committer.compact(new PartitionId(1, partition), step));
+      submit(new PartitionId(1, partition), PartitionCommand.newBuilder().setCompact(step));
     }
     log.get(0).applied();
     assertThat(entries()).containsExactly(1, 1, 2);
@@ -311,31 +311,5 @@ class GroupCommitterTest {
     append(100);
     log.get(0).applied();
     assertThat(responses.get(1)).isCompleted();
-  }
-
-  @Test
-  void scheduledEventsWaitForAFullDiskButCanBeCancelled() {
-    rejection = new FlotillaException(ErrorReason.ERROR_REASON_DISK_FULL, "node 2 is full");
-    PartitionCommand.Builder command = PartitionCommand.newBuilder();
-    command.getPublishDueBuilder();
-    assertThat(committer.command(command.build())).isCompletedExceptionally();
-    command.getScheduleBuilder().getAddBuilder().getBatchBuilder();
-    assertThat(committer.command(command.build())).isCompletedExceptionally();
-
-    command.getScheduleBuilder().getRemoveBuilder();
-    responses.add(committer.command(command.build()));
-
-    assertThat(entries()).containsExactly(1);
-  }
-
-  @Test
-  void nothingIsProposedWhileADiskIsFullButTrimsAre() {
-    rejection = new FlotillaException(ErrorReason.ERROR_REASON_DISK_FULL, "node 2 is full");
-    append(100);
-    assertThat(responses.get(0)).isCompletedExceptionally();
-    assertThat(log).isEmpty();
-
-    responses.add(committer.trim(PARTITION, Trim.getDefaultInstance()));
-    assertThat(entries()).containsExactly(1);
   }
 }

@@ -16,6 +16,8 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.disk.DiskStatus;
+import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.raft.RaftConfigs;
@@ -45,6 +47,7 @@ public abstract class PartitionSetFixture {
   @TempDir Path folder;
   ClusterNode self = new ClusterNode(1, "127.0.0.1", 1, 1);
   volatile MetadataImage image = MetadataImage.EMPTY;
+  volatile DiskStatus disk = DiskStatus.UNLIMITED;
   Store store;
   RaftHost raft;
   PartitionSet partitions;
@@ -76,6 +79,7 @@ public abstract class PartitionSetFixture {
             BatchLimits.defaults(),
             Time.SYSTEM,
             () -> image);
+    partitions.refuseBy(new FullDisks(1, () -> disk));
     raft.start();
     partitions.start();
   }

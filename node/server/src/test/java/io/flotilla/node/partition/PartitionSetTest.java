@@ -128,7 +128,7 @@ class PartitionSetTest extends PartitionSetFixture {
     Partition orders = led();
     PartitionCommand.Builder begin = PartitionCommand.newBuilder().setPartitionId(ORDERS.toLong());
     begin.getBeginBackupBuilder().setRun(1).setClosedRevision(3).getCycleBuilder().setNumber(1);
-    assertThat(orders.committer().command(begin.build())).succeedsWithin(SOON);
+    assertThat(orders.propose(begin.build(), "")).succeedsWithin(SOON);
 
     assertThat(orders.append(batch("late"), "")).failsWithin(SOON);
 

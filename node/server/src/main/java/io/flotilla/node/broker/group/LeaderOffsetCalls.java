@@ -5,7 +5,6 @@ import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.core.log.TimeHit;
-import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
@@ -42,7 +41,7 @@ public record LeaderOffsetCalls(Router router, Time time) {
   /** Proposes a command. A claim first gets its start offset. */
   public CompletableFuture<AppendOutcome> update(
       Partition partition, OffsetRouting.OffsetUpdate update, RequestContext context) {
-    FeatureLevel.requireSeen(update.command(), router.image().featureLevel());
+
     Position initial = update.initial();
     if (initial == null || !update.command().hasClaim()) {
       return partition.committedOffsets().propose(update.command());

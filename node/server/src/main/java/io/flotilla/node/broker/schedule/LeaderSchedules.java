@@ -4,7 +4,6 @@ import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
-import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -53,9 +52,7 @@ public record LeaderSchedules(
 
   /** Commits a command in a partition that this node leads. */
   public CompletableFuture<ProposeScheduleResponse> propose(ProposeScheduleRequest request) {
-    if (router.image().featureLevel() < MetadataLimits.SCHEDULE_LEVEL) {
-      throw FlotillaException.notLeader("this node does not know the new feature level yet", null);
-    }
+
     Partition partition = led(request.getPartitionId());
     return proposer
         .propose(partition, nowMs -> command(partition, request, nowMs))

@@ -12,6 +12,7 @@ import io.flotilla.proto.state.v1.ImportOffsets;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetMark;
 import io.flotilla.proto.state.v1.OffsetState;
+import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.SavedOffset;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -47,7 +48,42 @@ final class CommittedOffsetTable {
     this.prefix = prefix;
   }
 
-  static CommittedOffsetTable open(View view, KeyPrefix prefix) {
+  /** Applies a claim, a commit, a reset, a deletion, or a change of a work group. */
+  static AppendOutcome change(ApplyContext at, PartitionCommand change) {
+    OffsetCommand command = change.getCommittedOffset();
+    EventLog log = at.log();
+    if (!log.histories()
+        .contain(command.getCommit().getOffset(), command.getCommit().getHistory())) {
+      return ApplyContext.outcome(ErrorReason.ERROR_REASON_HISTORY_LOST);
+    }
+    long timeMs = Math.max(at.timeMs(), log.state().getLastAppendTimeUnixMs());
+    AppendOutcome outcome = of(at).apply(command, timeMs, at.version(), log.state(), at.batch());
+    if (outcome.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED) {
+      log.ensureStateRow(at.batch());
+      if (!command.hasDelete()) {
+        log.endImport(at.batch());
+      }
+    }
+    return outcome;
+  }
+
+  /** Sets committed offsets of a backup. */
+  static AppendOutcome restore(ApplyContext at, PartitionCommand command) {
+    ErrorReason error =
+        at.log().mayImport(at.batch())
+            ? of(at).replace(command.getImportOffsets(), at.timeMs(), at.version(), at.batch())
+            : ErrorReason.ERROR_REASON_POLICY_VIOLATION;
+    if (error == ErrorReason.ERROR_REASON_UNSPECIFIED) {
+      at.log().put(at.log().state().toBuilder().setImporting(true), at.batch());
+    }
+    return ApplyContext.outcome(error);
+  }
+
+  private static CommittedOffsetTable of(ApplyContext at) {
+    return at.log().cache(CommittedOffsetTable.class, () -> open(at.batch(), at.log().prefix()));
+  }
+
+  private static CommittedOffsetTable open(View view, KeyPrefix prefix) {
     CommittedOffsetTable committedOffsets = new CommittedOffsetTable(prefix);
     OffsetRows.all(view, prefix.partition())
         .values()
@@ -60,7 +96,7 @@ final class CommittedOffsetTable {
    * @param version for a work group's state; no other command of the partition has it
    * @param log the log's state, with its start and end
    */
-  AppendOutcome apply(
+  private AppendOutcome apply(
       OffsetCommand command, long timeMs, long version, PartitionState log, WriteBatch batch) {
     byte[] name = command.getGroup().getBytes(StandardCharsets.UTF_8);
     if (name.length < 1 || name.length > NAME_BYTES_MAX || command.getGeneration() < 0) {
@@ -95,12 +131,8 @@ final class CommittedOffsetTable {
     };
   }
 
-  boolean isEmpty() {
-    return rows == 0;
-  }
-
   /** Replaces the rows of a range of names by restored ones. */
-  ErrorReason replace(ImportOffsets command, long timeMs, long version, WriteBatch batch) {
+  private ErrorReason replace(ImportOffsets command, long timeMs, long version, WriteBatch batch) {
     byte[] from = OffsetRows.key(prefix, command.getAfterGroup() + "\0");
     byte[] to =
         command.getLastGroup().isEmpty()

@@ -10,38 +10,34 @@ import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
-import io.flotilla.proto.state.v1.CommitOffset;
 import io.flotilla.proto.state.v1.Compact;
 import io.flotilla.proto.state.v1.HistoryList;
 import io.flotilla.proto.state.v1.ImportBatches;
-import io.flotilla.proto.state.v1.ImportOffsets;
-import io.flotilla.proto.state.v1.ImportWork;
-import io.flotilla.proto.state.v1.OffsetCommand;
-import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.ProducerState;
 import io.flotilla.proto.state.v1.SavedLog;
-import io.flotilla.proto.state.v1.ScheduleState;
 import io.flotilla.proto.state.v1.Trim;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.function.LongConsumer;
+import java.util.Map;
+import java.util.function.Supplier;
 
 /**
  * The write side of one partition's log: detects duplicates, assigns offsets and writes rows.
  * Confined to the apply thread; its fields are a cache of the store. A rejected command writes
  * nothing.
  */
-final class EventLog {
+public final class EventLog {
 
   /** Approximate stored bytes between two marks. This is the granularity of retention by size. */
   static final long MARK_BYTES = 1 << 20;
 
   private final KeyPrefix prefix;
   private final Producers producers;
-  private final CommittedOffsetTable committedOffsets;
+  private final Map<Class<?>, Object> caches = new HashMap<>(); // never iterated
   private final TimeBlocks times;
   private final ScanStart firstSuperseded;
   private final ScanStart firstTombstone;
@@ -54,12 +50,7 @@ final class EventLog {
   // Not replicated: newly appended rows, for the tail cache.
   private List<byte[]> appended = new ArrayList<>();
 
-  private EventLog(
-      KeyPrefix prefix,
-      PartitionState state,
-      Producers producers,
-      CommittedOffsetTable committedOffsets) {
-    this.committedOffsets = committedOffsets;
+  private EventLog(KeyPrefix prefix, PartitionState state, Producers producers) {
     this.prefix = prefix;
     this.times = new TimeBlocks(prefix);
     this.firstSuperseded = new ScanStart(prefix.from());
@@ -71,21 +62,26 @@ final class EventLog {
   static EventLog open(View view, PartitionId partition) {
     KeyPrefix prefix = KeyPrefix.of(view, partition);
     EventLog log =
-        new EventLog(
-            prefix,
-            new LogReader(view, partition).state(),
-            Producers.open(view, prefix),
-            CommittedOffsetTable.open(view, prefix));
+        new EventLog(prefix, new LogReader(view, partition).state(), Producers.open(view, prefix));
     log.historyList = Histories.parse(view.get(Table.HISTORIES, prefix.from()), prefix);
     log.history = log.histories().before(log.state.getNextOffset());
     return log;
   }
 
-  private Histories histories() {
+  public KeyPrefix prefix() {
+    return prefix;
+  }
+
+  /** What a feature keeps in memory for this partition. It must be derived from the rows. */
+  public <T> T cache(Class<T> type, Supplier<T> open) {
+    return type.cast(caches.computeIfAbsent(type, any -> open.get()));
+  }
+
+  public Histories histories() {
     return new Histories(prefix.partition(), historyList, state.getNextOffset());
   }
 
-  PartitionState state() {
+  public PartitionState state() {
     return state;
   }
 
@@ -94,12 +90,12 @@ final class EventLog {
    * leaders' clocks do. The only exception is when a majority of clocks shows that it was ahead;
    * see {@link #trim}.
    */
-  AppendOutcome append(
-      long commandTimeMs, long leaderHistory, AppendBatch append, WriteBatch batch) {
+  public AppendOutcome append(ApplyContext at, AppendBatch append) {
+    WriteBatch batch = at.batch();
     if (!BatchChecks.isWellFormed(append)) {
       return AppendOutcome.newBuilder().setError(ErrorReason.ERROR_REASON_INVALID_ARGUMENT).build();
     }
-    long timeMs = Math.max(commandTimeMs, state.getLastAppendTimeUnixMs());
+    long timeMs = Math.max(at.timeMs(), state.getLastAppendTimeUnixMs());
     long logTimeMs = Producers.logTimeMs(state, timeMs);
     ProducerState known =
         append.getProducerId() == 0
@@ -111,9 +107,9 @@ final class EventLog {
     }
     long firstOffset = state.getNextOffset();
     endImport(batch);
-    if (leaderHistory != history) {
-      historyList = histories().begin(leaderHistory, prefix, batch);
-      history = leaderHistory;
+    if (at.history() != history) {
+      history = at.history();
+      historyList = histories().begin(history, prefix, batch);
     }
     StoredBatch stored =
         StoredBatch.newBuilder()
@@ -136,65 +132,10 @@ final class EventLog {
         .build();
   }
 
-  /** Applies a command for a consumer group's committed offset. */
-  AppendOutcome offsetCommand(
-      long commandTimeMs, long version, OffsetCommand command, WriteBatch batch) {
-    CommitOffset commit = command.getCommit();
-    if (!histories().contain(commit.getOffset(), commit.getHistory())) {
-      return AppendOutcome.newBuilder().setError(ErrorReason.ERROR_REASON_HISTORY_LOST).build();
-    }
-    long timeMs = Math.max(commandTimeMs, state.getLastAppendTimeUnixMs());
-    AppendOutcome outcome = committedOffsets.apply(command, timeMs, version, state, batch);
-    if (outcome.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED) {
-      ensureStateRow(batch);
-      if (!command.hasDelete()) {
-        endImport(batch);
-      }
-    }
-    return outcome;
-  }
-
-  /** Applies a command that schedules, cancels, publishes or imports scheduled events. */
-  AppendOutcome schedule(
-      long commandTimeMs, long leaderHistory, PartitionCommand command, WriteBatch batch) {
-    if (command.hasImportScheduled() && !mayImport()) {
-      return AppendOutcome.newBuilder().setError(ErrorReason.ERROR_REASON_POLICY_VIOLATION).build();
-    }
-    AppendBatch.Builder due = AppendBatch.newBuilder().setFirstSequence(Sequences.NONE);
-    ScheduleChanges changes = new ScheduleChanges(prefix, state.getSchedule(), batch);
-    AppendOutcome outcome =
-        changes.apply(
-            command,
-            events ->
-                append(commandTimeMs, leaderHistory, due.setBatch(events).build(), batch)
-                    .getFirstOffset());
-    ScheduleState after = changes.finish();
-    if (outcome.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED
-        && !after.equals(state.getSchedule())) {
-      if (command.hasSchedule()) {
-        endImport(batch);
-      }
-      boolean importing = state.getImporting() || command.hasImportScheduled();
-      put(state.toBuilder().setSchedule(after).setImporting(importing), batch);
-    }
-    return outcome;
-  }
-
-  /** Applies a command that lists or evicts segments, or begins or ends the backup. */
-  AppendOutcome backup(PartitionCommand command, WriteBatch batch) {
-    SegmentChanges changes = new SegmentChanges(prefix, state, batch);
-    ErrorReason error = changes.apply(command);
-    if (error == ErrorReason.ERROR_REASON_UNSPECIFIED) {
-      bytesToReclaim += changes.state().getEvictedBytes() - state.getEvictedBytes();
-      put(changes.state().toBuilder(), batch);
-    }
-    return AppendOutcome.newBuilder().setError(error).build();
-  }
-
   /** Adds batches of a backup, with their offsets and times. */
   AppendOutcome importBatches(ImportBatches command, WriteBatch batch) {
     ErrorReason error =
-        mayImport()
+        mayImport(batch)
             ? BatchChecks.check(command, histories())
             : ErrorReason.ERROR_REASON_POLICY_VIOLATION;
     if (error == ErrorReason.ERROR_REASON_UNSPECIFIED) {
@@ -232,35 +173,18 @@ final class EventLog {
     }
   }
 
-  /** Sets committed offsets of a backup. */
-  AppendOutcome importOffsets(
-      long commandTimeMs, long version, ImportOffsets command, WriteBatch batch) {
-    ErrorReason error =
-        mayImport()
-            ? committedOffsets.replace(command, commandTimeMs, version, batch)
-            : ErrorReason.ERROR_REASON_POLICY_VIOLATION;
-    if (error == ErrorReason.ERROR_REASON_UNSPECIFIED) {
-      put(state.toBuilder().setImporting(true), batch);
+  /** Whether only imports have written to the partition so far. */
+  public boolean mayImport(View view) {
+    if (state.getImporting() || state.getNextOffset() > 0 || state.hasSchedule()) {
+      return state.getImporting();
     }
-    return AppendOutcome.newBuilder().setError(error).build();
-  }
-
-  /** Sets open events of a work group whose offset was imported. */
-  AppendOutcome importWork(long version, ImportWork page, WriteBatch batch) {
-    ErrorReason error =
-        mayImport()
-            ? SavedWork.restore(page, prefix, version, state, batch)
-            : ErrorReason.ERROR_REASON_POLICY_VIOLATION;
-    return AppendOutcome.newBuilder().setError(error).build();
-  }
-
-  private boolean mayImport() {
-    return state.getImporting()
-        || (state.getNextOffset() == 0 && committedOffsets.isEmpty() && !state.hasSchedule());
+    try (View.Cursor offsets = view.scan(Table.COMMITTED_OFFSETS, prefix.from(), prefix.to())) {
+      return !offsets.next();
+    }
   }
 
   /** A client writes, so an import that is late must change nothing. */
-  private void endImport(WriteBatch batch) {
+  public void endImport(WriteBatch batch) {
     if (state.getImporting()) {
       historyList = Histories.put(histories().begun(), prefix, batch);
       history = histories().before(state.getNextOffset());
@@ -268,24 +192,29 @@ final class EventLog {
     }
   }
 
-  private void put(PartitionState.Builder next, WriteBatch batch) {
+  /** Stores a new state. If it has fewer bytes on this disk, their space is reclaimed later. */
+  public void put(PartitionState.Builder next, WriteBatch batch) {
+    bytesToReclaim +=
+        state.getStoredBytes()
+            - state.getEvictedBytes()
+            - (next.getStoredBytes() - next.getEvictedBytes());
     state = next.build();
     batch.put(Table.PARTITIONS, Keys.of(prefix.number()), state.toByteArray());
   }
 
   /** A partition's rows are found through this row, which an empty log may not have yet. */
-  void ensureStateRow(WriteBatch batch) {
+  public void ensureStateRow(WriteBatch batch) {
     if (state.getNextOffset() == 0) {
       batch.put(Table.PARTITIONS, Keys.of(prefix.number()), state.toByteArray());
     }
   }
 
-  /**
-   * Runs one compaction step. The outcome reports whether more steps are needed.
-   *
-   * @param spent receives the bytes that the step has taken
-   */
-  AppendOutcome compact(Compact command, WriteBatch batch, LongConsumer spent) {
+  /** Runs one compaction step. The outcome reports whether more steps are needed. */
+  public AppendOutcome compact(ApplyContext at, Compact command) {
+    WriteBatch batch = at.batch();
+    if (at.work().compactedBytes >= Compaction.BYTES_MAX) {
+      return AppendOutcome.newBuilder().setMore(true).build();
+    }
     if (command.getTimeUnixMs() < 0
         || command.getTimeUnixMs() > BatchLimits.TIMESTAMP_MS_MAX
         || command.getTombstonesExpireUnixMs() < command.getTimeUnixMs()) {
@@ -299,8 +228,8 @@ final class EventLog {
     boolean more = step.run(Math.min(command.getUpToOffset(), state.getNextOffset()));
     long storedBytes = state.getStoredBytes() - step.bytesFreed();
     put(state.toBuilder().setCompaction(step.state()).setStoredBytes(storedBytes), batch);
-    spent.accept(step.spentBytes());
-    bytesToReclaim += step.bytesFreed();
+    at.work().compactedBytes += step.spentBytes();
+
     reclaimTo = step.state().getIndexedOffset();
     return AppendOutcome.newBuilder().setMore(more).build();
   }
@@ -371,9 +300,8 @@ final class EventLog {
 
   private void trimTo(long offset, boolean beforeGap, WriteBatch batch) {
     if (offset > state.getLogStartOffset()) {
-      long before = state.getStoredBytes() - state.getEvictedBytes();
+
       put(new LogPrefix(prefix, state, batch).remove(offset, beforeGap).toBuilder(), batch);
-      bytesToReclaim += before - (state.getStoredBytes() - state.getEvictedBytes());
     }
   }
 }

@@ -46,7 +46,10 @@ public final class LogReplay {
     EventLog log = logs.computeIfAbsent(partition, id -> EventLog.open(rows, id));
     long offset = log.state().getNextOffset();
     if (command.hasAppend()) {
-      log.append(entry.getTimeUnixMs(), entry.getHistory(), command.getAppend(), rows);
+      var work = new ApplyContext.EntryWork();
+      log.append(
+          new ApplyContext(log, rows, entry.getTimeUnixMs(), entry.getHistory(), 0, work),
+          command.getAppend());
     } else if (command.hasTrim()) { // It may also correct the append time.
       log.trim(command.getTrim().toBuilder().clearUpToOffset().build(), rows);
     } else if (command.hasImportBatches()) {

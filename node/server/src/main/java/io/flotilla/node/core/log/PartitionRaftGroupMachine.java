@@ -12,7 +12,6 @@ import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
-import io.flotilla.proto.state.v1.Compact;
 import io.flotilla.proto.state.v1.CoordinatorCommand;
 import io.flotilla.proto.state.v1.CoordinatorOutcome;
 import io.flotilla.proto.state.v1.PartitionCommand;
@@ -41,9 +40,6 @@ public final class PartitionRaftGroupMachine implements StateMachine {
   /** If a dropped partition has at least this many bytes, its space is reclaimed immediately. */
   private static final long RECLAIM_BYTES_MIN = 1 << 20;
 
-  /** An entry publishes no more scheduled events once it has published this many bytes. */
-  private static final long PUBLISHED_BYTES_MAX = 2 << 20;
-
   /** A command's version is its entry's index, and its position there in this many bits. */
   private static final int POSITION_BITS = 20;
 
@@ -59,11 +55,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
   /** The key prefixes of dropped partitions, and the size of their events in bytes. */
   private final Map<KeyPrefix, Long> dropped = new LinkedHashMap<>();
 
-  /** The bytes that the compaction steps of the current entry have taken. */
-  private long compactionBytes;
-
-  /** The bytes of the scheduled events that the current entry has published. */
-  private long publishedBytes;
+  private ApplyContext.EntryWork work = new ApplyContext.EntryWork();
 
   /**
    * @param openCoordinator opens a coordinator's state machine: now if it has rows, otherwise on
@@ -91,8 +83,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
   @Override
   public ByteString apply(Applied at, ByteString command, WriteBatch batch) {
     RaftGroupCommand entry = decode(at, command);
-    compactionBytes = 0;
-    publishedBytes = 0;
+    work = new ApplyContext.EntryWork();
     RaftGroupOutcome.Builder outcome = RaftGroupOutcome.newBuilder();
     for (PartitionCommand partitionCommand : entry.getCommandsList()) {
       long version = (at.index() << POSITION_BITS) + outcome.getOutcomesCount();
@@ -134,7 +125,10 @@ public final class PartitionRaftGroupMachine implements StateMachine {
       RaftGroupCommand entry,
       PartitionCommand command,
       WriteBatch batch) {
-    long timeMs = entry.getTimeUnixMs();
+    if (command.getCommandCase() == PartitionCommand.CommandCase.COMMAND_NOT_SET) {
+      throw new IllegalStateException(
+          "group " + group + " cannot apply " + at + ": its command is of a newer version");
+    }
     PartitionId partition = PartitionId.of(command.getPartitionId());
     if (command.hasDrop()) {
       drop(partition, batch);
@@ -142,29 +136,14 @@ public final class PartitionRaftGroupMachine implements StateMachine {
     }
     EventLog log = log(partition, batch);
     PartitionState before = log.state();
-    AppendOutcome response =
-        switch (command.getCommandCase()) {
-          case APPEND -> log.append(timeMs, entry.getHistory(), command.getAppend(), batch);
-          case TRIM -> log.trim(command.getTrim(), batch);
-          case COMPACT -> compact(partition, log, command.getCompact(), batch);
-          case COMMITTED_OFFSET ->
-              log.offsetCommand(timeMs, version, command.getCommittedOffset(), batch);
-          case BEGIN_BACKUP, ADD_SEGMENT, END_BACKUP, EVICT -> log.backup(command, batch);
-          case IMPORT_BATCHES -> log.importBatches(command.getImportBatches(), batch);
-          case IMPORT_OFFSETS ->
-              log.importOffsets(timeMs, version, command.getImportOffsets(), batch);
-          case IMPORT_WORK -> log.importWork(version, command.getImportWork(), batch);
-          case SCHEDULE, PUBLISH_DUE, IMPORT_SCHEDULED -> schedule(log, entry, command, batch);
-          case CONSUMER_GROUP -> {
-            log.ensureStateRow(batch);
-            coordinators.computeIfAbsent(
-                partition, id -> openCoordinator.apply(KeyPrefix.of(batch, id)));
-            yield AppendOutcome.getDefaultInstance(); // Filled in by coordinate().
-          }
-          case DROP, COMMAND_NOT_SET ->
-              throw new IllegalStateException(
-                  "group " + group + " cannot apply " + at + ": its command is of a newer version");
-        };
+    var context =
+        new ApplyContext(log, batch, entry.getTimeUnixMs(), entry.getHistory(), version, work);
+    AppendOutcome response = CommandKind.of(command).apply(context, command);
+    if (command.hasCompact()) {
+      compacted.add(partition);
+    } else if (command.hasConsumerGroup()) { // Its outcome is filled in by coordinate().
+      coordinators.computeIfAbsent(partition, id -> openCoordinator.apply(log.prefix()));
+    }
     if (log.state().getNextOffset() > before.getNextOffset()
         || log.state().getLogStartOffset() > before.getLogStartOffset()
         || log.state().getLocalStartOffset() > before.getLocalStartOffset()
@@ -173,27 +152,6 @@ public final class PartitionRaftGroupMachine implements StateMachine {
       changed.add(partition);
     }
     return response;
-  }
-
-  /** The leader cannot know what its steps cost. Those that do not fit are proposed again. */
-  private AppendOutcome compact(
-      PartitionId partition, EventLog log, Compact step, WriteBatch batch) {
-    if (compactionBytes >= Compaction.BYTES_MAX) {
-      return AppendOutcome.newBuilder().setMore(true).build();
-    }
-    compacted.add(partition);
-    return log.compact(step, batch, bytes -> compactionBytes += bytes);
-  }
-
-  /** A step publishes at least one event, however large. So an entry must limit its steps. */
-  private AppendOutcome schedule(
-      EventLog log, RaftGroupCommand entry, PartitionCommand command, WriteBatch batch) {
-    if (command.hasPublishDue() && publishedBytes >= PUBLISHED_BYTES_MAX) {
-      return AppendOutcome.newBuilder().setMore(true).build();
-    }
-    AppendOutcome outcome = log.schedule(entry.getTimeUnixMs(), entry.getHistory(), command, batch);
-    publishedBytes += outcome.getSchedule().getPublishedBytes();
-    return outcome;
   }
 
   /** Drops a partition whose topic was deleted. */

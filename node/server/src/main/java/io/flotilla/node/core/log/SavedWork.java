@@ -8,8 +8,10 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
+import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.ImportWork;
 import io.flotilla.proto.state.v1.OffsetState;
+import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.WorkState;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -95,8 +97,16 @@ public final class SavedWork {
         : saved.toBuilder();
   }
 
-  /** Applies a page. Returns why it is rejected, or UNSPECIFIED. */
-  static ErrorReason restore(
+  /** Sets open events of a work group whose offset was imported. */
+  static AppendOutcome restore(ApplyContext at, PartitionCommand command) {
+    EventLog log = at.log();
+    return ApplyContext.outcome(
+        log.mayImport(at.batch())
+            ? restore(command.getImportWork(), log.prefix(), at.version(), log.state(), at.batch())
+            : ErrorReason.ERROR_REASON_POLICY_VIOLATION);
+  }
+
+  private static ErrorReason restore(
       ImportWork page, KeyPrefix prefix, long version, PartitionState log, WriteBatch batch) {
     OffsetState row = OffsetRows.read(batch, prefix, page.getGroup());
     if (row == null

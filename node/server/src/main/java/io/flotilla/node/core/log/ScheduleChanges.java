@@ -14,6 +14,7 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.model.Owners;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AddScheduled;
+import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.ImportScheduled;
 import io.flotilla.proto.state.v1.PartitionCommand;
@@ -26,6 +27,7 @@ import io.flotilla.proto.state.v1.ScheduledPlace;
 import io.flotilla.proto.state.v1.ScheduledRow;
 import io.flotilla.proto.state.v1.ScheduledRowOrBuilder;
 import io.flotilla.proto.state.v1.ScheduledStage;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.EventBatch;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -51,6 +53,9 @@ public final class ScheduleChanges {
   /** The most work of one PublishDue, in bytes. */
   public static final int STEP_BYTES_MAX = 256 << 10;
 
+  /** A step publishes at least one event, however large. So an entry has a limit, too. */
+  private static final long ENTRY_BYTES_MAX = 2 << 20;
+
   /** Changing a row takes about as long as applying a batch of this many bytes. */
   private static final int ROW_BYTES = 512;
 
@@ -62,12 +67,12 @@ public final class ScheduleChanges {
   private final ScheduleState.Builder state;
   private final AppendOutcome.Builder outcome = AppendOutcome.newBuilder();
 
-  ScheduleChanges(KeyPrefix prefix, ScheduleState before, WriteBatch batch) {
+  private ScheduleChanges(KeyPrefix prefix, ScheduleState before, WriteBatch batch) {
     this.writes = new ScheduleWrites(prefix, before, batch);
     this.state = writes.state;
   }
 
-  /** The work of applying a command, in bytes, beyond its size. 0 for other commands. */
+  /** The work of applying a command, in bytes, beyond its size. */
   public static long cost(PartitionCommand command) {
     long rows = command.hasSchedule() ? 1 : command.getImportScheduled().getRowsCount();
     return rows * ROW_BYTES + command.getPublishDue().getBytesMax();
@@ -80,20 +85,42 @@ public final class ScheduleChanges {
         || command.getImportScheduled().getRowsCount() > 0;
   }
 
-  /** The summary after {@link #apply}. */
-  ScheduleState finish() {
-    return writes.finish();
+  /** Applies a command that schedules, cancels, publishes or imports scheduled events. */
+  static AppendOutcome change(ApplyContext at, PartitionCommand command) {
+    EventLog log = at.log();
+    if (command.hasPublishDue() && at.work().publishedBytes >= ENTRY_BYTES_MAX) {
+      return AppendOutcome.newBuilder().setMore(true).build();
+    }
+    if (command.hasImportScheduled() && !log.mayImport(at.batch())) {
+      return ApplyContext.outcome(ErrorReason.ERROR_REASON_POLICY_VIOLATION);
+    }
+    AppendBatch.Builder due = AppendBatch.newBuilder().setFirstSequence(Sequences.NONE);
+    var changes = new ScheduleChanges(log.prefix(), log.state().getSchedule(), at.batch());
+    AppendOutcome outcome =
+        changes.apply(
+            command, events -> log.append(at, due.setBatch(events).build()).getFirstOffset());
+    at.work().publishedBytes += outcome.getSchedule().getPublishedBytes();
+    ScheduleState after = changes.writes.finish();
+    if (outcome.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED
+        && !after.equals(log.state().getSchedule())) {
+      if (command.hasSchedule()) {
+        log.endImport(at.batch());
+      }
+      boolean importing = log.state().getImporting() || command.hasImportScheduled();
+      log.put(log.state().toBuilder().setSchedule(after).setImporting(importing), at.batch());
+    }
+    return outcome;
   }
 
   /**
    * @param log appends a batch, and returns its offset
    */
-  AppendOutcome apply(PartitionCommand command, ToLongFunction<EventBatch> log) {
+  private AppendOutcome apply(PartitionCommand command, ToLongFunction<EventBatch> log) {
     long nowMs = command.getAgreedTimeUnixMs();
     if (!isTime(nowMs)) {
       outcome.setError(ERROR_REASON_INVALID_ARGUMENT);
     } else if (command.hasSchedule()) {
-      change(command.getSchedule(), nowMs);
+      addOrCancel(command.getSchedule(), nowMs);
     } else if (command.hasPublishDue()) {
       publish(command.getPublishDue(), nowMs, log);
     } else {
@@ -106,7 +133,7 @@ public final class ScheduleChanges {
     return ms >= 0 && ms <= BatchLimits.TIMESTAMP_MS_MAX;
   }
 
-  private void change(ScheduleCommand command, long nowMs) {
+  private void addOrCancel(ScheduleCommand command, long nowMs) {
     if (command.getName().size() != ScheduledName.HASH_BYTES
         || !(command.hasAdd() || command.hasRemove())) {
       outcome.setError(ERROR_REASON_INVALID_ARGUMENT);

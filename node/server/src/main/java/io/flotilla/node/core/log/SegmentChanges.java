@@ -7,6 +7,7 @@ import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_UNSPECIFIED;
 
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
+import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.BackupProgress;
 import io.flotilla.proto.state.v1.BeginBackup;
 import io.flotilla.proto.state.v1.Evict;
@@ -43,13 +44,23 @@ final class SegmentChanges {
     this.after = log.toBuilder();
   }
 
+  /** Applies a command that lists or evicts segments, or begins or ends the backup. */
+  static AppendOutcome change(ApplyContext at, PartitionCommand command) {
+    SegmentChanges changes = new SegmentChanges(at.log().prefix(), at.log().state(), at.batch());
+    ErrorReason error = changes.apply(command);
+    if (error == ERROR_REASON_UNSPECIFIED) {
+      at.log().put(changes.state().toBuilder(), at.batch());
+    }
+    return ApplyContext.outcome(error);
+  }
+
   /** The log's state after the change. */
   PartitionState state() {
     return progress.getRun() == 0 ? log : after.setBackup(progress).build();
   }
 
   /** Returns the reason for a rejection, or UNSPECIFIED. */
-  ErrorReason apply(PartitionCommand command) {
+  private ErrorReason apply(PartitionCommand command) {
     if (command.hasAddSegment()) {
       List<Segment> added = new ArrayList<>(command.getFurtherSegmentsList());
       added.add(0, command.getAddSegment());

@@ -63,9 +63,12 @@ import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.trace.Traces;
+import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -217,7 +220,7 @@ public final class FlotillaNode implements AutoCloseable {
     var parts =
         new BackupNode(
             config, router, raft, store, partitions, controller, disks, security.time(), trusted);
-    backups = new Backups(parts);
+    backups = new Backups(parts, this::send);
     var settings = BrokerSettings.of(config, memory.grpc(config), limits);
     cleaner =
         new LogCleaner(partitions, images::get, settings.defaults(), trusted, backups::clusterId);
@@ -243,7 +246,14 @@ public final class FlotillaNode implements AutoCloseable {
             meters,
             traces);
     var forPeers =
-        new PeerService(router, identity, broker.self(), reports, membership, partitions.exports());
+        new PeerService(
+            router,
+            identity,
+            broker.self(),
+            broker.receiver(),
+            reports,
+            membership,
+            partitions.exports());
     var forNodes = Listeners.forNodes(forPeers, coordinators, backups, broker);
     listeners = new Listeners(config, settings, broker, identity, security, health, forNodes);
     broker.budget().limitBuffers(() -> memory.bufferBytes(config, raft.groups().size()));
@@ -297,6 +307,12 @@ public final class FlotillaNode implements AutoCloseable {
     }
     return new PartitionRaftGroupMachine(
         group, store, LogListener.late(() -> partitions), coordinators.opening(group, store));
+  }
+
+  /** For the layers below the broker, which are built before it. */
+  private List<CompletableFuture<AppendOutcome>> send(
+      List<PartitionCommand> commands, Duration timeout) {
+    return broker.sender().send(commands, timeout);
   }
 
   /** The layer that listeners call. */

@@ -11,6 +11,7 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.partition.PartitionSender;
 import io.flotilla.proto.internal.v1.DamagedObject;
 import io.flotilla.proto.internal.v1.RunBackupTaskRequest;
 import io.flotilla.proto.internal.v1.RunBackupTaskResponse;
@@ -65,7 +66,7 @@ public final class Backups implements AutoCloseable {
   private CompletableFuture<?> starting = CompletableFuture.completedFuture("");
   private long startAfterNanos;
 
-  public Backups(BackupNode node) {
+  public Backups(BackupNode node, PartitionSender sender) {
     this.node = node;
     SaveLimits limits =
         SaveLimits.forHeap(Runtime.getRuntime().maxMemory(), node.config().backup().verifyEvery());
@@ -78,7 +79,7 @@ public final class Backups implements AutoCloseable {
     node.partitions()
         .blocks()
         .loadFrom((id, segment, block) -> evicted.read(id, segment, block, this::reportDamage));
-    this.target = new ClusterTarget(node, peers);
+    this.target = new ClusterTarget(node, peers, sender);
     NodeConfig config = node.config();
     this.restoring =
         new RestoreContext(
@@ -341,10 +342,7 @@ public final class Backups implements AutoCloseable {
                   () -> evicted.find(task.getFindEvicted()), threads.collections);
           case FORCE_EVICTION ->
               groups.force(task.getForceEviction()).thenApply(response::setEvictedBytes);
-          case IMPORTS ->
-              target
-                  .commitHere(task.getImports().getCommandsList())
-                  .thenApply(response::addAllOutcomes);
+
           case SAVE_TOPICS -> closings.save(task.getSaveTopics(), this::now);
           case TASK_NOT_SET ->
               throw FlotillaException.invalid("the task is of a kind this node does not know");

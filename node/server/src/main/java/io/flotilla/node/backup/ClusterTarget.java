@@ -1,25 +1,19 @@
 package io.flotilla.node.backup;
 
-import static java.util.Objects.requireNonNull;
-
 import com.google.common.collect.Lists;
 import com.google.common.math.LongMath;
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.restore.RestoreTarget;
 import io.flotilla.node.core.metadata.MetadataImage;
-import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
-import io.flotilla.node.partition.Partition;
+import io.flotilla.node.partition.PartitionSender;
 import io.flotilla.node.router.ImageWait;
 import io.flotilla.proto.internal.v1.DamagedObject;
-import io.flotilla.proto.internal.v1.RunBackupTaskRequest;
-import io.flotilla.proto.internal.v1.RunBackupTaskResponse;
 import io.flotilla.proto.state.v1.AlterRestore;
 import io.flotilla.proto.state.v1.AlterTopic;
 import io.flotilla.proto.state.v1.AppendOutcome;
-import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.CreateTopic;
 import io.flotilla.proto.state.v1.DeleteTopic;
 import io.flotilla.proto.state.v1.MetadataCommand;
@@ -28,100 +22,74 @@ import io.flotilla.proto.state.v1.TopicOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.retry.ErrorClass;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /** This cluster as the target of restores, on its metadata leader. Thread-safe. */
-record ClusterTarget(BackupNode node, BackupPeers peers) implements RestoreTarget {
-
-  /** A change of leaders is waited for this long, before it counts as an obstacle. */
-  private static final Duration RETRYING_MAX = Duration.ofSeconds(15);
-
-  private static final Duration PAUSE = Duration.ofMillis(50);
+record ClusterTarget(BackupNode node, BackupPeers peers, PartitionSender sender)
+    implements RestoreTarget {
 
   @Override
   public MetadataImage image() {
     return node.image();
   }
 
-  /** The commands are idempotent, so they are repeated after any fault that passes. */
+  /** Goes on for as long as some command gets through in each {@link BackupNode#COMMIT_MAX}. */
   @Override
   public List<AppendOutcome> commit(List<PartitionCommand> commands) {
     AppendOutcome[] outcomes = new AppendOutcome[commands.size()];
     List<Integer> open = IntStream.range(0, commands.size()).boxed().collect(Collectors.toList());
-    long giveUp = node.time().nanos() + RETRYING_MAX.toNanos();
     while (!open.isEmpty()) {
-      if (node.metadataLeadership() == null) {
-        throw FlotillaException.notLeader("this node no longer leads the metadata", null);
-      }
-      FlotillaException fault = sendSome(commands, open, outcomes);
-      if (open.removeIf(index -> outcomes[index] != null)) {
-        giveUp = node.time().nanos() + RETRYING_MAX.toNanos();
-      } else if (fault != null) {
-        if (!ErrorClass.isTransient(fault.reason()) || node.time().nanos() - giveUp > 0) {
-          throw fault;
+      requireLeadership();
+      var sent = sender.send(open.stream().map(commands::get).toList(), BackupNode.COMMIT_MAX);
+      FlotillaException fault = null;
+      try {
+        for (int i = 0; i < sent.size(); i++) {
+          awaitAsLeader(sent.get(i));
+          try {
+            outcomes[open.get(i)] = BackupPeers.await(sent.get(i));
+          } catch (FlotillaException why) {
+            fault = fault == null ? obstacle(commands.get(open.get(i)), why) : fault;
+          }
         }
-        awaitChange(PAUSE);
+      } finally {
+        sent.forEach(one -> one.cancel(false));
+      }
+      boolean advanced = open.removeIf(index -> outcomes[index] != null);
+      if (fault != null && !(advanced && ErrorClass.isTransient(fault.reason()))) {
+        throw fault;
       }
     }
     return List.of(outcomes);
   }
 
-  /** Sends each leader its next commands, and waits for all. Returns a fault, if there was one. */
-  private @Nullable FlotillaException sendSome(
-      List<PartitionCommand> commands, List<Integer> open, AppendOutcome[] outcomes) {
-    Map<Long, Integer> leaders = new HashMap<>(); // Fixed, so that a partition keeps its order.
-    Map<Integer, List<Integer>> byNode = new HashMap<>();
-    Map<Integer, Long> bytes = new HashMap<>();
-    for (int index : open) {
-      PartitionCommand command = commands.get(index);
-      int leader = leaders.computeIfAbsent(command.getPartitionId(), this::leaderOf);
-      long total = bytes.merge(leader, (long) command.getSerializedSize(), Long::sum);
-      if (!byNode.containsKey(leader) || total <= node.config().grpc().messageBytesMax() / 4) {
-        byNode.computeIfAbsent(leader, any -> new ArrayList<>()).add(index);
-      }
+  /** A former leader must stop its retries: its successor may be importing a later point. */
+  private void awaitAsLeader(CompletableFuture<?> result) {
+    while (!BackupNode.await(
+        result.handle((done, fault) -> true).completeOnTimeout(false, 50, TimeUnit.MILLISECONDS))) {
+      requireLeadership();
     }
-    Map<Integer, CompletableFuture<RunBackupTaskResponse>> calls = new HashMap<>();
-    byNode.forEach(
-        (leader, some) -> {
-          RunBackupTaskRequest.Builder task = RunBackupTaskRequest.newBuilder();
-          some.forEach(index -> task.getImportsBuilder().addCommands(commands.get(index)));
-          calls.put(leader, peers.run(leader, task, BackupNode.COMMIT_MAX));
-        });
-    FlotillaException fault = null;
-    for (var some : byNode.entrySet()) {
-      try {
-        Iterator<AppendOutcome> each =
-            BackupPeers.await(requireNonNull(calls.get(some.getKey())))
-                .getOutcomesList()
-                .iterator();
-        some.getValue().forEach(index -> outcomes[index] = each.next());
-      } catch (FlotillaException why) {
-        String what =
-            image().nameOf(PartitionId.of(commands.get(some.getValue().get(0)).getPartitionId()));
-        fault =
-            new FlotillaException(
-                why.reason(), "an import into " + what + " waits: " + why.getMessage());
-      }
-    }
-    return fault;
   }
 
-  private int leaderOf(long partitionId) {
-    PartitionId id = PartitionId.of(partitionId);
-    if (image().isGone(id.topicId())) {
-      throw new FlotillaException(
-          ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION, "one of its topics was deleted");
+  private void requireLeadership() {
+    if (node.metadataLeadership() == null) {
+      throw FlotillaException.notLeader("this node no longer leads the metadata", null);
     }
-    return node.router().leaderOf(id).nodeId(node.router().nodeId());
+  }
+
+  private FlotillaException obstacle(PartitionCommand command, FlotillaException why) {
+    PartitionId id = PartitionId.of(command.getPartitionId());
+    return image().isGone(id.topicId())
+        ? new FlotillaException(
+            ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION, "one of its topics was deleted")
+        : new FlotillaException(
+            why.reason(), "an import into " + image().nameOf(id) + " waits: " + why.getMessage());
   }
 
   /** Waits for a change of the metadata, such as a new leader, for this long at most. */
@@ -132,42 +100,6 @@ record ClusterTarget(BackupNode node, BackupPeers peers) implements RestoreTarge
 
   private ImageWait images() {
     return new ImageWait(node.router().metadataGroup().images(), Runnable::run);
-  }
-
-  /** The other side of {@link #commit}, on the leader of the commands' partitions. */
-  CompletableFuture<List<AppendOutcome>> commitHere(List<PartitionCommand> commands) {
-    List<Partition> partitions = commands.stream().map(this::importing).toList();
-    List<CompletableFuture<AppendOutcome>> outcomes = new ArrayList<>();
-    for (int i = 0; i < commands.size(); i++) {
-      outcomes.add(partitions.get(i).propose(commands.get(i), ""));
-    }
-    return CompletableFuture.allOf(outcomes.toArray(CompletableFuture<?>[]::new))
-        .thenApply(done -> outcomes.stream().map(CompletableFuture::join).toList());
-  }
-
-  private Partition importing(PartitionCommand command) {
-    PartitionId id = PartitionId.of(command.getPartitionId());
-    MetadataImage image = image();
-
-    Partition partition = node.router().local(id);
-    if (partition == null || !partition.leads()) {
-      throw FlotillaException.notLeader(image.nameOf(id) + " has no leader at the moment", null);
-    }
-    TopicInfo topic = image.topic(id.topicId());
-    ConsumerGroupCommand group = command.getConsumerGroup();
-    boolean fits =
-        topic == null
-            ? image.isHidden(id.topicId())
-                && (group.hasImportGroup() || (group.hasDelete() && image.isStandby()))
-            : topic.isRestoring()
-                && (command.hasImportBatches()
-                    || command.hasImportOffsets()
-                    || command.hasImportWork()
-                    || command.hasImportScheduled());
-    if (!fits) {
-      throw FlotillaException.invalid(image.nameOf(id) + " is not being restored");
-    }
-    return partition;
   }
 
   @Override

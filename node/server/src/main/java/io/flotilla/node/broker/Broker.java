@@ -16,6 +16,8 @@ import io.flotilla.node.broker.cluster.ClusterApi;
 import io.flotilla.node.broker.cluster.ClusterConnectivity;
 import io.flotilla.node.broker.cluster.ClusterDependencies;
 import io.flotilla.node.broker.cluster.TopologyApi;
+import io.flotilla.node.broker.command.CommandReceiver;
+import io.flotilla.node.broker.command.CommandSender;
 import io.flotilla.node.broker.group.GroupApi;
 import io.flotilla.node.broker.group.GroupCalls;
 import io.flotilla.node.broker.group.GroupDependencies;
@@ -38,6 +40,7 @@ import io.flotilla.node.broker.request.CurrentRules;
 import io.flotilla.node.broker.request.PageToken;
 import io.flotilla.node.broker.schedule.LeaderSchedules;
 import io.flotilla.node.broker.schedule.ScheduleApi;
+import io.flotilla.node.broker.schedule.ScheduleTimer;
 import io.flotilla.node.broker.stream.OpenStreams;
 import io.flotilla.node.broker.topic.BackupFirst;
 import io.flotilla.node.broker.topic.CatalogApi;
@@ -53,14 +56,14 @@ import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.metrics.NodeMeters;
 import io.flotilla.node.metrics.RequestMeters;
 import io.flotilla.node.model.Time;
-import io.flotilla.node.partition.ScheduleProposer;
-import io.flotilla.node.partition.ScheduleTimer;
 import io.flotilla.node.router.ImageWait;
 import io.flotilla.node.router.Route;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.trace.Traces;
+import io.flotilla.proto.state.v1.PartitionCommand;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
@@ -97,6 +100,8 @@ public final class Broker {
   private final TopologyApi topology;
   private final PublishApi publish;
   private final ReadApi read;
+  private final CommandReceiver receiver;
+  private final CommandSender sender;
   private final ScheduleTimer timer;
   private final LeaderSchedules leaderSchedules;
   private final ScheduleApi schedule;
@@ -179,15 +184,22 @@ public final class Broker {
     publish = new PublishApi(router, onDemand, settings, meters, traces);
     read = new ReadApi(router, settings, traces);
     timer = new ScheduleTimer(grouping.partitions(), router::image, grouping.time()::dueMs);
-    leaderSchedules =
-        new LeaderSchedules(
-            router, new ScheduleProposer(timer), settings.limits(), grouping.time()::lagMs);
-    schedule = new ScheduleApi(onDemand, pages, leaderSchedules);
+    leaderSchedules = new LeaderSchedules(router, timer, settings.limits(), grouping.time()::lagMs);
+    receiver =
+        new CommandReceiver(
+            router,
+            Map.of(
+                PartitionCommand.CommandCase.COMMITTED_OFFSET, LeaderOffsetCalls::propose,
+                PartitionCommand.CommandCase.SCHEDULE, leaderSchedules::propose));
+    sender =
+        new CommandSender(receiver, router.channels()::peer, ownWork, config.messageBytesMax() / 4);
+    schedule = new ScheduleApi(onDemand, pages, leaderSchedules, sender);
     recordPublish = new RecordPublishApi(publish);
     recordRead = new RecordReadApi(router, settings);
 
     GroupCalls groupCalls = new GroupCalls(router);
-    OffsetRouting offsets = new OffsetRouting(router, new LeaderOffsetCalls(router, Time.SYSTEM));
+    OffsetRouting offsets =
+        new OffsetRouting(router, sender, new LeaderOffsetCalls(router, Time.SYSTEM));
     OrderedWork orderedWork = new OrderedWork(router, groupCalls, offsets);
     topics = new TopicApi(topicCalls, onDemand, pages, self, orderedWork);
     groups = new GroupApi(router, pages, groupCalls, offsets);
@@ -197,7 +209,7 @@ public final class Broker {
         new WorkContext(
             router, groupCalls, new PublishForCaller(publish), quotas, settings, traces);
     work = new WorkApi(forWork, pages, offsets);
-    dispatchers = new Dispatchers(forWork, offsets.local(), grouping.time(), budget);
+    dispatchers = new Dispatchers(forWork, grouping.time(), budget);
     cleaner = new OffsetCleaner(grouping, groupCalls, dispatchers::cleanUp, ownWork);
     unclaimedLag = new UnclaimedLag(grouping.coordinators(), router, offsets, ownWork);
   }
@@ -242,6 +254,14 @@ public final class Broker {
 
   public PublishApi publish() {
     return publish;
+  }
+
+  public CommandSender sender() {
+    return sender;
+  }
+
+  public CommandReceiver receiver() {
+    return receiver;
   }
 
   public ScheduleApi schedule() {

@@ -264,7 +264,7 @@ public final class Partition {
   }
 
   /** After a read: the rows may have been deleted, so an empty result could be wrong. */
-  void requireOpen() {
+  public void requireOpen() {
     if (closed()) {
       throw FlotillaException.notLeader("partition " + id + " is no longer on this node", null);
     }

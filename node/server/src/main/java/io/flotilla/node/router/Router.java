@@ -5,6 +5,7 @@ import io.flotilla.node.controller.MetadataProposer;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Leader;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.PartitionId;
@@ -215,6 +216,21 @@ public final class Router {
   public @Nullable Partition local(PartitionId id) {
     Partition open = partitions.get(id);
     return open == null || open.joining() ? null : open;
+  }
+
+  /** The partition that a request of a node names. Throws unless this node leads it. */
+  public Partition led(long partitionId) {
+    PartitionId id;
+    try {
+      id = PartitionId.of(partitionId);
+    } catch (IllegalArgumentException e) {
+      throw FlotillaException.invalid("partition id " + partitionId + " is not valid");
+    }
+    Partition partition = local(id);
+    if (partition == null || !partition.leads()) {
+      throw FlotillaException.notLeader("this node does not lead " + image().nameOf(id), null);
+    }
+    return partition;
   }
 
   /** Like {@link #local}, for readers: also null while its rows are wrong, unchecked or stale. */

@@ -1,23 +1,18 @@
 package io.flotilla.node.broker.group;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.core.log.TimeHit;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.partition.OffsetProposer.Waiting;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.Router;
-import io.flotilla.proto.internal.v1.OffsetChange;
-import io.flotilla.proto.internal.v1.OffsetResult;
 import io.flotilla.proto.internal.v1.OffsetSnapshot;
+import io.flotilla.proto.internal.v1.Proposal;
 import io.flotilla.proto.internal.v1.ReadOffsetsRequest;
 import io.flotilla.proto.internal.v1.ReadOffsetsResponse;
-import io.flotilla.proto.internal.v1.UpdateOffsetsRequest;
-import io.flotilla.proto.internal.v1.UpdateOffsetsResponse;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetState;
@@ -39,27 +34,23 @@ public record LeaderOffsetCalls(Router router, Time time) {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderOffsetCalls.class);
 
   /** Proposes a command. A claim first gets its start offset. */
-  public CompletableFuture<AppendOutcome> update(
-      Partition partition, OffsetRouting.OffsetUpdate update, RequestContext context) {
-
-    Position initial = update.initial();
-    if (initial == null || !update.command().hasClaim()) {
-      return partition.committedOffsets().propose(update.command());
+  public static CompletableFuture<AppendOutcome> propose(
+      Partition partition, Proposal proposal, RequestContext context) {
+    OffsetCommand command = proposal.getCommand().getCommittedOffset();
+    if (!proposal.hasInitial() || !command.hasClaim()) {
+      return partition.committedOffsets().propose(command);
     }
-    return offset(partition, update.command(), initial, context)
+    return offset(partition, command, proposal.getInitial(), context)
         .thenComposeAsync(
-            offset ->
-                partition
-                    .committedOffsets()
-                    .propose(
-                        update.command().toBuilder()
-                            .setClaim(
-                                update.command().getClaim().toBuilder().setInitialOffset(offset))
-                            .build()),
+            offset -> {
+              OffsetCommand.Builder claim = command.toBuilder();
+              claim.getClaimBuilder().setInitialOffset(offset);
+              return partition.committedOffsets().propose(claim.build());
+            },
             context.account());
   }
 
-  private CompletableFuture<Long> offset(
+  private static CompletableFuture<Long> offset(
       Partition partition, OffsetCommand claim, Position initial, RequestContext context) {
     return switch (initial.getKind()) {
       case START_FROM_EARLIEST -> CompletableFuture.completedFuture(partition.logStartOffset());
@@ -91,62 +82,6 @@ public record LeaderOffsetCalls(Router router, Time time) {
         .thenApply(hit -> hit.map(TimeHit::offset).orElse(end));
   }
 
-  /** Handles an update request from another node. */
-  public CompletableFuture<UpdateOffsetsResponse> update(
-      UpdateOffsetsRequest request, RequestContext context) {
-    List<CompletableFuture<OffsetResult>> results = new ArrayList<>();
-    for (var wire : request.getUpdatesList()) {
-      results.add(
-          update(wire, context)
-              .thenApply(
-                  outcome -> OffsetResult.newBuilder().setOutcome(outcome.toByteString()).build())
-              .exceptionally(LeaderOffsetCalls::refused));
-    }
-    return PeerCalls.all(results)
-        .thenApply(all -> UpdateOffsetsResponse.newBuilder().addAllResults(all).build());
-  }
-
-  private CompletableFuture<AppendOutcome> update(OffsetChange wire, RequestContext context) {
-    try {
-      Partition partition = led(wire.getPartitionId());
-      OffsetCommand command = OffsetCommand.parseFrom(wire.getCommand());
-      if (command.getActionCase() == OffsetCommand.ActionCase.ACTION_NOT_SET) {
-        throw FlotillaException.invalid("the command is of a kind this node does not know");
-      }
-      return update(
-          partition,
-          new OffsetRouting.OffsetUpdate(
-              partition.id(), command, wire.hasInitial() ? wire.getInitial() : null),
-          context);
-    } catch (InvalidProtocolBufferException e) {
-      return CompletableFuture.failedFuture(
-          FlotillaException.invalid("command is not an OffsetCommand: " + e.getMessage()));
-    } catch (FlotillaException e) {
-      return CompletableFuture.failedFuture(e);
-    }
-  }
-
-  /** Throws unless this node leads the partition. */
-  public Partition led(long partitionId) {
-    PartitionId id;
-    try {
-      id = PartitionId.of(partitionId);
-    } catch (IllegalArgumentException e) {
-      throw FlotillaException.invalid("partition id " + partitionId + " is not valid");
-    }
-    Partition partition = router.local(id);
-    if (partition == null || !partition.leads()) {
-      throw FlotillaException.notLeader("this node does not lead partition " + id, null);
-    }
-    return partition;
-  }
-
-  private static OffsetResult refused(Throwable fault) {
-    return OffsetResult.newBuilder()
-        .setFailure(StatusMapper.toFailure(StatusMapper.rejection(fault)))
-        .build();
-  }
-
   /** Handles a read request from another node. */
   public CompletableFuture<ReadOffsetsResponse> read(
       ReadOffsetsRequest request, RequestContext context) {
@@ -159,7 +94,7 @@ public record LeaderOffsetCalls(Router router, Time time) {
     for (long id : request.getPartitionIdsList()) {
       CompletableFuture<OffsetSnapshot> snapshot;
       try {
-        snapshot = read(led(id), request, context);
+        snapshot = read(router.led(id), request, context);
       } catch (FlotillaException e) {
         snapshot = CompletableFuture.failedFuture(e);
       }

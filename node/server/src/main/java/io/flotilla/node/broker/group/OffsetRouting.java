@@ -2,23 +2,20 @@ package io.flotilla.node.broker.group;
 
 import static java.util.Objects.requireNonNull;
 
-import io.flotilla.node.broker.request.Messages;
+import io.flotilla.node.broker.command.CommandSender;
 import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.Retrying;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
-import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.LeaderCall;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.GroupSnapshot;
-import io.flotilla.proto.internal.v1.OffsetChange;
-import io.flotilla.proto.internal.v1.OffsetResult;
 import io.flotilla.proto.internal.v1.OffsetSnapshot;
+import io.flotilla.proto.internal.v1.Proposal;
 import io.flotilla.proto.internal.v1.ReadOffsetsRequest;
 import io.flotilla.proto.internal.v1.ReadOffsetsResponse;
-import io.flotilla.proto.internal.v1.UpdateOffsetsRequest;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.OffsetCommand;
@@ -26,7 +23,6 @@ import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Position;
 import io.flotilla.retry.ErrorClass;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -35,8 +31,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * node. Retries until the deadline, since all commands are idempotent. Each command fails
  * independently of the others. Thread-safe; non-blocking.
  */
-public record OffsetRouting(Router router, LeaderOffsetCalls local) {
+public record OffsetRouting(Router router, CommandSender sender, LeaderOffsetCalls local) {
 
   /**
    * A command for the leader of a partition.
@@ -52,8 +46,13 @@ public record OffsetRouting(Router router, LeaderOffsetCalls local) {
    * @param initial for a claim, the start position if there is no committed offset; otherwise null
    */
   public record OffsetUpdate(PartitionId id, OffsetCommand command, @Nullable Position initial) {
-    OffsetUpdate by(long owner) {
-      return new OffsetUpdate(id, command.toBuilder().setOwner(owner).build(), initial);
+    public Proposal by(long owner) {
+      Proposal.Builder proposal = Proposal.newBuilder();
+      proposal
+          .getCommandBuilder()
+          .setPartitionId(id.toLong())
+          .setCommittedOffset(command.toBuilder().setOwner(owner));
+      return (initial == null ? proposal : proposal.setInitial(initial)).build();
     }
   }
 
@@ -80,9 +79,6 @@ public record OffsetRouting(Router router, LeaderOffsetCalls local) {
     }
   }
 
-  /** The timeout of one attempt. It limits how long a hung node delays the request. */
-  private static final Duration ATTEMPT_MAX = Duration.ofSeconds(3);
-
   /** Runs commands of different partitions; completes when each has a result. Never fails. */
   public CompletableFuture<Map<PartitionId, Result>> updateAll(
       Collection<OffsetUpdate> updates, RequestContext context) {
@@ -94,42 +90,25 @@ public record OffsetRouting(Router router, LeaderOffsetCalls local) {
       Collection<OffsetUpdate> updates,
       RequestContext context,
       BiConsumer<PartitionId, Result> onFinal) {
-    Map<PartitionId, OffsetUpdate> byId = new HashMap<>();
-    updates.forEach(update -> byId.put(update.id(), update.by(context.caller().owner())));
-    return ask(
-        byId.keySet(),
-        context,
-        led -> local.update(led, requireNonNull(byId.get(led.id())), context).handle(Result::of),
-        (node, ids) -> there(node, ids.stream().map(byId::get).toList(), context),
-        Result::isFinal,
-        fault -> Result.of(null, fault),
-        onFinal);
-  }
-
-  private CompletableFuture<List<Result>> there(
-      int node, List<OffsetUpdate> updates, RequestContext context) {
-    UpdateOffsetsRequest.Builder request = UpdateOffsetsRequest.newBuilder();
+    long owner = context.caller().owner();
+    var outcomes =
+        sender.send(updates.stream().map(one -> one.by(owner)).toList(), context).iterator();
+    Map<PartitionId, Result> results = new ConcurrentHashMap<>();
+    List<CompletableFuture<Void>> all = new ArrayList<>();
     for (OffsetUpdate update : updates) {
-      var wire =
-          OffsetChange.newBuilder()
-              .setPartitionId(update.id().toLong())
-              .setCommand(update.command().toByteString());
-      if (update.initial() != null) {
-        wire.setInitial(update.initial());
-      }
-      request.addUpdates(wire);
+      all.add(
+          outcomes
+              .next()
+              .handle(Result::of)
+              .thenAccept(
+                  result -> {
+                    results.put(update.id(), result);
+                    if (result.isFinal()) {
+                      onFinal.accept(update.id(), result);
+                    }
+                  }));
     }
-    var peer = context.asking(ATTEMPT_MAX).toPeer(router.channels().peer(node, context.payer()));
-    return PeerCalls.future(peer.updateOffsets(request.build()))
-        .thenApply(all -> all.getResultsList().stream().map(OffsetRouting::result).toList());
-  }
-
-  private static Result result(OffsetResult wire) {
-    if (wire.hasFailure()) {
-      return new Result(null, StatusMapper.fromFailure(wire.getFailure()));
-    }
-    return new Result(
-        Messages.parse(AppendOutcome.parser(), wire.getOutcome(), "an outcome"), null);
+    return PeerCalls.all(all).handle((done, fault) -> results);
   }
 
   /** A linearizable read of a group's committed offsets. An unreadable one has an error instead. */
@@ -189,17 +168,40 @@ public record OffsetRouting(Router router, LeaderOffsetCalls local) {
 
   CompletableFuture<Map<PartitionId, OffsetSnapshot>> read(
       ReadOffsetsRequest request, Collection<PartitionId> ids, RequestContext context) {
+    List<PartitionId> all = List.copyOf(ids);
+    Map<PartitionId, OffsetSnapshot> found = new ConcurrentHashMap<>();
     return context.toPartitions(
-        ids.size(),
+        all.size(),
         () ->
-            ask(
-                ids,
-                context,
-                led -> local.read(led, request, context),
-                (node, some) -> there(node, some, request, context),
-                OffsetRouting::isFinal,
-                LeaderOffsetCalls::unreadable,
-                (id, snapshot) -> {}));
+            new Retrying(context, true)
+                .run(() -> readMissing(request, all, found, context))
+                .handle((done, fault) -> found));
+  }
+
+  /** One attempt. It fails if a partition still has no final result. */
+  private CompletableFuture<Void> readMissing(
+      ReadOffsetsRequest request,
+      List<PartitionId> ids,
+      Map<PartitionId, OffsetSnapshot> found,
+      RequestContext context) {
+    List<CompletableFuture<Void>> asked = new ArrayList<>();
+    new LeaderCall(router, context.direct())
+        .onLeaders(
+            ids.stream().filter(id -> !found.containsKey(id) || !isFinal(found.get(id))).toList(),
+            led -> local.read(led, request, context),
+            (node, some) -> there(node, some, request, context))
+        .forEach(
+            (id, one) ->
+                asked.add(
+                    one.exceptionally(LeaderOffsetCalls::unreadable)
+                        .thenAccept(read -> found.put(id, read))));
+    return PeerCalls.all(asked)
+        .thenRun(
+            () -> {
+              if (!found.values().stream().allMatch(OffsetRouting::isFinal)) {
+                throw FlotillaException.notLeader("a partition has no leader at the moment", null);
+              }
+            });
   }
 
   /** A restore may take hours. Waiting for it would delay the answer about all other topics. */
@@ -214,65 +216,11 @@ public record OffsetRouting(Router router, LeaderOffsetCalls local) {
       int node, List<PartitionId> ids, ReadOffsetsRequest request, RequestContext context) {
     ReadOffsetsRequest.Builder some = request.toBuilder();
     ids.forEach(id -> some.addPartitionIds(id.toLong()));
-    var peer = context.asking(ATTEMPT_MAX).toPeer(router.channels().peer(node, context.payer()));
+    var peer =
+        context
+            .asking(CommandSender.ATTEMPT_MAX)
+            .toPeer(router.channels().peer(node, context.payer()));
     return PeerCalls.future(peer.readOffsets(some.build()))
         .thenApply(ReadOffsetsResponse::getCommittedOffsetsList);
-  }
-
-  /**
-   * Retries each partition until its result is final or the deadline has passed.
-   *
-   * @param here the request for a partition that this node leads
-   * @param there the request to another node for several partitions; answers in their order
-   */
-  private <T> CompletableFuture<Map<PartitionId, T>> ask(
-      Collection<PartitionId> ids,
-      RequestContext context,
-      Function<Partition, CompletableFuture<T>> here,
-      BiFunction<Integer, List<PartitionId>, CompletableFuture<List<T>>> there,
-      Function<T, Boolean> isFinal,
-      Function<Throwable, T> failure,
-      BiConsumer<PartitionId, T> onFinal) {
-    List<PartitionId> all = List.copyOf(ids);
-    Map<PartitionId, T> found = new ConcurrentHashMap<>();
-    BiConsumer<PartitionId, T> record =
-        (id, result) -> {
-          found.put(id, result);
-          if (isFinal.apply(result)) {
-            onFinal.accept(id, result);
-          }
-        };
-    return new Retrying(context, true)
-        .run(
-            () -> {
-              List<PartitionId> missing = new ArrayList<>();
-              for (PartitionId id : all) {
-                T known = found.get(id);
-                if (known == null || !isFinal.apply(known)) {
-                  missing.add(id);
-                }
-              }
-              List<CompletableFuture<Void>> asked = new ArrayList<>();
-              new LeaderCall(router, context.direct())
-                  .onLeaders(missing, here, there)
-                  .forEach(
-                      (id, one) ->
-                          asked.add(
-                              one.exceptionally(failure)
-                                  .thenAccept(response -> record.accept(id, response))));
-              return PeerCalls.all(asked).thenAccept(done -> requireFinal(missing, found, isFinal));
-            })
-        .handle((done, fault) -> found);
-  }
-
-  private <T> void requireFinal(
-      List<PartitionId> asked, Map<PartitionId, T> found, Function<T, Boolean> isFinal) {
-    for (PartitionId id : asked) {
-      T response = found.get(id);
-      if (response == null || !isFinal.apply(response)) {
-        throw FlotillaException.notLeader(
-            router.image().nameOf(id) + " has no leader at the moment", null);
-      }
-    }
   }
 }

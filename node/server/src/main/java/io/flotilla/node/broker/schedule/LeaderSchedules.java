@@ -1,24 +1,29 @@
 package io.flotilla.node.broker.schedule;
 
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_PERMISSION_DENIED;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_SCHEDULE_ID_USED;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_SCHEDULE_LIMIT;
+
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
-import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.core.log.ScheduleChanges;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
-import io.flotilla.node.partition.ScheduleProposer;
-import io.flotilla.node.router.LeaderCall;
 import io.flotilla.node.router.Router;
-import io.flotilla.proto.internal.v1.ProposeScheduleRequest;
-import io.flotilla.proto.internal.v1.ProposeScheduleResponse;
+import io.flotilla.proto.internal.v1.Proposal;
 import io.flotilla.proto.internal.v1.ReadScheduledRequest;
 import io.flotilla.proto.internal.v1.ReadScheduledResponse;
 import io.flotilla.proto.internal.v1.SchedulePeerServiceGrpc;
+import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.ScheduleCommand;
-import io.flotilla.proto.state.v1.ScheduleOutcome;
+import io.flotilla.proto.state.v1.ScheduleState;
+import io.flotilla.proto.state.v1.ScheduledRow;
+import io.flotilla.proto.state.v1.ScheduledStage;
 import io.flotilla.proto.types.v1.Compression;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
 import java.util.List;
@@ -32,18 +37,7 @@ import java.util.function.LongSupplier;
  * @param clockLagMs by how much the clock for due times may be behind; delays are that much longer
  */
 public record LeaderSchedules(
-    Router router, ScheduleProposer proposer, BatchLimits limits, LongSupplier clockLagMs) {
-
-  /** Commits a command on the partition's leader, here or elsewhere. Makes one attempt. */
-  CompletableFuture<ScheduleOutcome> propose(
-      PartitionId id, ProposeScheduleRequest request, RequestContext context) {
-    return new LeaderCall(router, context.direct())
-        .onLeader(
-            id,
-            led -> propose(request),
-            node -> PeerCalls.future(stub(node, context).proposeSchedule(request)))
-        .thenApply(ProposeScheduleResponse::getOutcome);
-  }
+    Router router, ScheduleTimer timer, BatchLimits limits, LongSupplier clockLagMs) {
 
   SchedulePeerServiceGrpc.SchedulePeerServiceFutureStub stub(int node, RequestContext context) {
     var channel = router.channels().to(node, context.payer());
@@ -51,20 +45,54 @@ public record LeaderSchedules(
   }
 
   /** Commits a command in a partition that this node leads. */
-  public CompletableFuture<ProposeScheduleResponse> propose(ProposeScheduleRequest request) {
+  public CompletableFuture<AppendOutcome> propose(
+      Partition partition, Proposal proposal, RequestContext context) {
+    long nowMs = timer.nowMs();
+    PartitionCommand.Builder command =
+        partition.command().setSchedule(command(partition, proposal, nowMs));
+    return partition
+        .propose(command.setAgreedTimeUnixMs(nowMs).build(), context.user())
+        .thenApply(outcome -> accepted(partition, outcome, nowMs));
+  }
 
-    Partition partition = led(request.getPartitionId());
-    return proposer
-        .propose(partition, nowMs -> command(partition, request, nowMs))
-        .thenApply(outcome -> ProposeScheduleResponse.newBuilder().setOutcome(outcome).build());
+  private AppendOutcome accepted(Partition partition, AppendOutcome outcome, long nowMs) {
+    if (outcome.getError() != ErrorReason.ERROR_REASON_UNSPECIFIED) {
+      throw new FlotillaException(outcome.getError(), why(partition, outcome.getError()));
+    }
+    ScheduledRow row = outcome.getSchedule().getRow();
+    if (row.getStage() == ScheduledStage.SCHEDULED_STAGE_WAITING) {
+      timer.scheduled(partition, row.getDueUnixMs() - nowMs);
+    }
+    return outcome;
+  }
+
+  private static String why(Partition partition, ErrorReason error) {
+    ScheduleState state = ScheduleTimer.state(partition);
+    return switch (error) {
+      case ERROR_REASON_SCHEDULE_ID_USED ->
+          "this id and key were used for another event, or for another time";
+      case ERROR_REASON_PERMISSION_DENIED -> "another user has scheduled this event";
+      case ERROR_REASON_SCHEDULE_LIMIT ->
+          ("partition %d has %d scheduled events of %d MiB, and remembers %d more ids. It may have"
+                  + " %d events, %d MiB, and %d ids in all")
+              .formatted(
+                  partition.id().partition(),
+                  state.getMark().getWaitingEvents(),
+                  state.getWaitingBytes() >> 20,
+                  state.getEndedRows(),
+                  ScheduleChanges.WAITING_MAX,
+                  ScheduleChanges.WAITING_BYTES_MAX >> 20,
+                  ScheduleChanges.NAMES_MAX);
+      default -> "partition " + partition.id() + " has rejected the scheduled event";
+    };
   }
 
   /** The due time is taken from the clock that will publish the event. */
-  private ScheduleCommand command(Partition partition, ProposeScheduleRequest request, long nowMs) {
+  private ScheduleCommand command(Partition partition, Proposal request, long nowMs) {
     if (!request.hasEvent()) {
-      return request.getCommand();
+      return request.getCommand().getSchedule();
     }
-    ScheduleCommand.Builder command = request.getCommand().toBuilder();
+    ScheduleCommand.Builder command = request.getCommand().getSchedule().toBuilder();
     long delayMs = request.getDelayMs() == 0 ? 0 : request.getDelayMs() + clockLagMs.getAsLong();
     long dueMs = Math.max(command.getAdd().getDueUnixMs(), nowMs + delayMs);
     Event event = request.getEvent();
@@ -84,22 +112,7 @@ public record LeaderSchedules(
 
   /** Reads waiting events of partitions that this node leads. Blocks on disk I/O. */
   public ReadScheduledResponse read(ReadScheduledRequest request) {
-    List<Partition> led = request.getPartitionIdsList().stream().map(this::led).toList();
+    List<Partition> led = request.getPartitionIdsList().stream().map(router::led).toList();
     return ScheduledPage.readLocal(led, request, limits);
-  }
-
-  private Partition led(long partitionId) {
-    PartitionId id;
-    try {
-      id = PartitionId.of(partitionId);
-    } catch (IllegalArgumentException e) {
-      throw FlotillaException.invalid("partition id " + partitionId + " is not valid");
-    }
-    Partition partition = router.local(id);
-    if (partition == null || !partition.leads()) {
-      throw FlotillaException.notLeader(
-          "this node does not lead " + router.image().nameOf(id), null);
-    }
-    return partition;
   }
 }

@@ -4,6 +4,7 @@ import com.google.common.hash.Hashing;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.broker.access.Admission;
+import io.flotilla.node.broker.command.CommandSender;
 import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.broker.request.EventTraces;
 import io.flotilla.node.broker.request.FieldChecks;
@@ -18,7 +19,7 @@ import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.TraceContext;
-import io.flotilla.proto.internal.v1.ProposeScheduleRequest;
+import io.flotilla.proto.internal.v1.Proposal;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.Operation;
@@ -43,8 +44,11 @@ public final class ScheduleApi {
   private final PageToken pages;
   private final BatchLimits limits;
   private final LeaderSchedules leader;
+  private final CommandSender sender;
 
-  public ScheduleApi(TopicsOnDemand onDemand, PageToken pages, LeaderSchedules leader) {
+  public ScheduleApi(
+      TopicsOnDemand onDemand, PageToken pages, LeaderSchedules leader, CommandSender sender) {
+    this.sender = sender;
     this.router = leader.router();
     this.onDemand = onDemand;
     this.pages = pages;
@@ -100,19 +104,18 @@ public final class ScheduleApi {
           "the event has no key, and topic \"" + topic.name() + "\" is compacted");
     }
     topic.requireFits(event.getSerializedSize());
-    ProposeScheduleRequest.Builder change =
-        ProposeScheduleRequest.newBuilder()
-            .setEvent(traced(event, context))
-            .setDelayMs(request.getDelayMs());
+    Proposal.Builder change =
+        Proposal.newBuilder().setEvent(traced(event, context)).setDelayMs(request.getDelayMs());
     change
         .getCommandBuilder()
+        .getScheduleBuilder()
         .getAddBuilder()
         .setRequestHash(hash(request))
         .setDueUnixMs(request.getPublishAtUnixMs())
         .setId(request.getId())
         .setUser(context.user());
     var name = new ScheduledName(request.getId(), event.hasKey() ? event.getKey() : null);
-    return new ScheduleCall(leader, topic, name, change.build(), context).run();
+    return new ScheduleCall(router, sender, topic, name, change.build(), context).run();
   }
 
   /** Leaves out what a retry may change. */
@@ -144,13 +147,14 @@ public final class ScheduleApi {
   private CompletableFuture<ScheduleStatus> cancel(
       CancelScheduledRequest request, TopicInfo topic, RequestContext context) {
     Caller caller = context.caller();
-    ProposeScheduleRequest.Builder change = ProposeScheduleRequest.newBuilder();
+    Proposal.Builder change = Proposal.newBuilder();
     change
         .getCommandBuilder()
+        .getScheduleBuilder()
         .getRemoveBuilder()
         .setAnyOwner(caller.may(Operation.OPERATION_DELETE, Resource.RESOURCE_TOPIC, topic.name()));
     var name = new ScheduledName(request.getId(), request.hasKey() ? request.getKey() : null);
-    return new ScheduleCall(leader, topic, name, change.build(), context)
+    return new ScheduleCall(router, sender, topic, name, change.build(), context)
         .run()
         .exceptionallyAsync(
             fault -> {

@@ -1,5 +1,6 @@
 package io.flotilla.node.broker.schedule;
 
+import io.flotilla.node.broker.command.CommandSender;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.Retrying;
 import io.flotilla.node.core.log.ScheduledName;
@@ -7,7 +8,9 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
-import io.flotilla.proto.internal.v1.ProposeScheduleRequest;
+import io.flotilla.node.router.Router;
+import io.flotilla.proto.internal.v1.Proposal;
+import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.ScheduledRow;
 import io.flotilla.proto.state.v1.ScheduledStage;
 import io.flotilla.proto.v1.ScheduleStatus;
@@ -25,10 +28,11 @@ import java.util.concurrent.CompletableFuture;
  * @param change has the action
  */
 record ScheduleCall(
-    LeaderSchedules leader,
+    Router router,
+    CommandSender sender,
     TopicInfo topic,
     ScheduledName name,
-    ProposeScheduleRequest change,
+    Proposal change,
     RequestContext context) {
 
   CompletableFuture<ScheduleStatus> run() {
@@ -36,14 +40,15 @@ record ScheduleCall(
   }
 
   private CompletableFuture<ScheduleStatus> attempt() {
-    MetadataImage image = leader.router().image();
+    MetadataImage image = router.image();
     TopicInfo now = image.existingTopic(topic.name(), topic.topicId());
     List<Integer> counts = new ArrayList<>();
     now.growths().forEach(growth -> counts.add(growth.before()));
     counts.add(now.partitionCount());
-    ProposeScheduleRequest.Builder routed = change.toBuilder();
+    Proposal.Builder routed = change.toBuilder();
     routed
         .getCommandBuilder()
+        .getScheduleBuilder()
         .setName(name.hash())
         .setOwner(context.caller().owner())
         .getRouteBuilder()
@@ -52,22 +57,23 @@ record ScheduleCall(
     return ask(name.partitions(counts), routed.build());
   }
 
-  private CompletableFuture<ScheduleStatus> ask(
-      List<Integer> partitions, ProposeScheduleRequest routed) {
+  private CompletableFuture<ScheduleStatus> ask(List<Integer> partitions, Proposal routed) {
     PartitionId id = new PartitionId(topic.topicId(), partitions.get(0));
-    ProposeScheduleRequest.Builder request = routed.toBuilder().setPartitionId(id.toLong());
+    Proposal.Builder request = routed.toBuilder();
+    request.getCommandBuilder().setPartitionId(id.toLong());
     if (partitions.size() > 1) {
-      request.clearEvent().getCommandBuilder().setKnownOnly(true);
+      request.clearEvent().getCommandBuilder().getScheduleBuilder().setKnownOnly(true);
     }
-    return leader
-        .propose(id, request.build(), context)
+    return sender
+        .sendOnce(request.build(), context)
+        .thenApply(AppendOutcome::getSchedule)
         .thenCompose(
             outcome -> {
               if (outcome.hasRow()) {
                 return CompletableFuture.completedFuture(status(id, outcome.getRow()));
               }
               return outcome.getStaleRoute()
-                  ? leader.router().topics().fresh(context.account()).thenApply(image -> behind())
+                  ? router.topics().fresh(context.account()).thenApply(image -> behind())
                   : CompletableFuture.completedFuture(partitions.subList(1, partitions.size()))
                       .thenComposeAsync(rest -> ask(rest, routed), context.account());
             });
@@ -88,7 +94,8 @@ record ScheduleCall(
     if (row.getStage() == ScheduledStage.SCHEDULED_STAGE_PUBLISHED) {
       status.setOffset(row.getOffset());
     }
-    if (row.getStage() == ScheduledStage.SCHEDULED_STAGE_UNKNOWN && change.getCommand().hasAdd()) {
+    if (row.getStage() == ScheduledStage.SCHEDULED_STAGE_UNKNOWN
+        && change.getCommand().getSchedule().hasAdd()) {
       status.setState(ScheduledState.SCHEDULED_STATE_CANCELLED);
     }
     return status.build();

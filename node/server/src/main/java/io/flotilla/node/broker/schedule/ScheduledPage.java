@@ -11,7 +11,6 @@ import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
-import io.flotilla.node.partition.ScheduleProposer;
 import io.flotilla.node.router.LeaderCall;
 import io.flotilla.proto.internal.v1.ReadScheduledRequest;
 import io.flotilla.proto.internal.v1.ReadScheduledResponse;
@@ -30,8 +29,10 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One page of a topic's waiting events. Each leading node merges its partitions, and the caller's
@@ -145,7 +146,7 @@ record ScheduledPage(ScheduledPosition after, int size, PageToken tokens) {
       if (rows++ == size || readBytes >= READ_BYTES_MAX || bytes >= PAGE_BYTES_MAX) {
         return part.build();
       }
-      ScheduledRow row = ScheduleProposer.row(one.getValue(), one.getKey().getNumber());
+      ScheduledRow row = row(one.getValue(), one.getKey().getNumber());
       if (row != null) {
         ScheduledEvent event = event(one.getKey(), row, limits);
         part.addEventsBuilder().setPosition(one.getKey()).setEvent(event);
@@ -169,7 +170,7 @@ record ScheduledPage(ScheduledPosition after, int size, PageToken tokens) {
             .setTimeUnixMs(after.getDueUnixMs() + (number < after.getPartition() ? 1 : 0))
             .setNumber(number == after.getPartition() ? after.getNumber() + 1 : 0)
             .build();
-    ScheduleProposer.waiting(
+    waiting(
         partition,
         from,
         at -> {
@@ -194,5 +195,20 @@ record ScheduledPage(ScheduledPosition after, int size, PageToken tokens) {
       listed.setKey(ByteString.copyFrom(event.getKey().asReadOnlyByteBuffer()));
     }
     return listed.build();
+  }
+
+  /** Visits the waiting events from a place on, for as long as the visitor returns true. */
+  private static void waiting(
+      Partition partition, ScheduledPlace from, Predicate<ScheduledPlace> visitor) {
+    partition.gate().requireReadable();
+    partition.rows().scheduled().waiting(ScheduleTimer.state(partition), from, visitor);
+    partition.requireOpen();
+  }
+
+  /** The row of a waiting event; null if it was published or cancelled meanwhile. */
+  private static @Nullable ScheduledRow row(Partition partition, long number) {
+    ScheduledRow row = partition.rows().scheduled().row(number);
+    partition.requireOpen();
+    return row;
   }
 }

@@ -1,6 +1,5 @@
 package io.flotilla.node.broker.work;
 
-import io.flotilla.node.broker.group.LeaderOffsetCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.stream.AdmittedStream;
 import io.flotilla.node.broker.stream.RequestStream;
@@ -34,18 +33,14 @@ public final class Dispatchers {
   final Budget budget;
   final DispatcherMemory memory = new DispatcherMemory(Runtime.getRuntime().maxMemory());
   final Slots unattended = new Slots(UNATTENDED_MAX);
-  private final LeaderOffsetCalls offsets;
+
   private final Map<Key, RunningDispatcher> running = new ConcurrentHashMap<>();
 
-  public Dispatchers(WorkContext node, LeaderOffsetCalls offsets, GroupTime time, Budget budget) {
+  public Dispatchers(WorkContext node, GroupTime time, Budget budget) {
     this.node = node;
-    this.offsets = offsets;
+
     this.time = time;
     this.budget = budget;
-  }
-
-  LeaderOffsetCalls offsets() {
-    return offsets;
   }
 
   /** Serves the stream of a worker's node. */
@@ -57,7 +52,7 @@ public final class Dispatchers {
   public CompletableFuture<ReadFailingResponse> read(
       ReadFailingRequest request, RequestContext context) {
     return FailingReader.read(
-        offsets.led(request.getPartitionId()), request, node.settings().limits(), context);
+        node.router().led(request.getPartitionId()), request, node.settings().limits(), context);
   }
 
   /**

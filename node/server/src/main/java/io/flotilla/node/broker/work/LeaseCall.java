@@ -2,6 +2,7 @@ package io.flotilla.node.broker.work;
 
 import static java.util.Objects.requireNonNull;
 
+import io.flotilla.node.broker.group.LeaderOffsetCalls;
 import io.flotilla.node.broker.group.OffsetRouting;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.broker.stream.AdmittedStream;
@@ -113,7 +114,7 @@ final class LeaseCall extends StreamCall<LeaseEventsResponse>
   /** Completes when the partition has the work group in the worker's generation. */
   private CompletableFuture<Partition> claim(LeaseEventsRequest request) {
     Attach attach = request.getAttach();
-    Partition partition = dispatchers.offsets().led(request.getPartitionId());
+    Partition partition = dispatchers.node.router().led(request.getPartitionId());
     OffsetState row = partition.committedOffsets().get(attach.getGroup());
     if (row != null
         && row.hasWork()
@@ -125,13 +126,11 @@ final class LeaseCall extends StreamCall<LeaseEventsResponse>
         OffsetCommand.newBuilder()
             .setGroup(attach.getGroup())
             .setGeneration(attach.getGeneration())
-            .setBornGeneration(attach.getBornGeneration())
-            .setOwner(attach.getOwner());
+            .setBornGeneration(attach.getBornGeneration());
     claim.getClaimBuilder().getWorkBuilder().setUnordered(attach.getUnordered());
     var update = new OffsetRouting.OffsetUpdate(partition.id(), claim.build(), attach.getStart());
-    return dispatchers
-        .offsets()
-        .update(partition, update, context.asking(CLAIM_MAX))
+    return LeaderOffsetCalls.propose(
+            partition, update.by(attach.getOwner()), context.asking(CLAIM_MAX))
         .thenApply(claimed -> partition);
   }
 

@@ -2,6 +2,7 @@ package io.flotilla.node.grpc.peer;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import io.flotilla.node.broker.command.CommandReceiver;
 import io.flotilla.node.broker.group.LeaderOffsetCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.topic.SelfDescription;
@@ -38,6 +39,8 @@ import io.flotilla.proto.internal.v1.HelloResponse;
 import io.flotilla.proto.internal.v1.JoinRequest;
 import io.flotilla.proto.internal.v1.JoinResponse;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
+import io.flotilla.proto.internal.v1.ProposeCommandsRequest;
+import io.flotilla.proto.internal.v1.ProposeCommandsResponse;
 import io.flotilla.proto.internal.v1.ProposeMetadataRequest;
 import io.flotilla.proto.internal.v1.ProposeMetadataResponse;
 import io.flotilla.proto.internal.v1.ReadOffsetsRequest;
@@ -73,6 +76,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
   private final IdentityCheck identity;
   private final ReplicaDigests digests;
   private final SelfDescription self;
+  private final CommandReceiver commands;
   private final LeaderOffsetCalls committedOffsets;
   private final ReportExchange reports;
   private final Recovery recovery;
@@ -83,6 +87,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
       Router router,
       IdentityCheck identity,
       SelfDescription self,
+      CommandReceiver commands,
       ReportExchange reports,
       Membership membership,
       RaftGroupExports exports) {
@@ -95,6 +100,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     this.router = router;
     this.identity = identity;
     this.self = self;
+    this.commands = commands;
     this.digests = new ReplicaDigests(router);
   }
 
@@ -300,7 +306,13 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
   @Override
   public void updateOffsets(
       UpdateOffsetsRequest request, StreamObserver<UpdateOffsetsResponse> observer) {
-    respond(observer, committedOffsets.update(request, context()));
+    respond(observer, commands.receive(request, context()));
+  }
+
+  @Override
+  public void proposeCommands(
+      ProposeCommandsRequest request, StreamObserver<ProposeCommandsResponse> observer) {
+    respond(observer, commands.receive(request.getProposalsList(), context()));
   }
 
   @Override

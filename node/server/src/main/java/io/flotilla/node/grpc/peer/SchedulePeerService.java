@@ -1,8 +1,6 @@
 package io.flotilla.node.grpc.peer;
 
 import io.flotilla.node.broker.schedule.LeaderSchedules;
-import io.flotilla.proto.internal.v1.ProposeScheduleRequest;
-import io.flotilla.proto.internal.v1.ProposeScheduleResponse;
 import io.flotilla.proto.internal.v1.ReadScheduledRequest;
 import io.flotilla.proto.internal.v1.ReadScheduledResponse;
 import io.flotilla.proto.internal.v1.SchedulePeerServiceGrpc;
@@ -16,13 +14,6 @@ public final class SchedulePeerService extends SchedulePeerServiceGrpc.ScheduleP
 
   public SchedulePeerService(LeaderSchedules leader) {
     this.leader = leader;
-  }
-
-  @Override
-  public void proposeSchedule(
-      ProposeScheduleRequest request, StreamObserver<ProposeScheduleResponse> observer) {
-    PeerService.respond(
-        observer, CompletableFuture.completedFuture(request).thenCompose(leader::propose));
   }
 
   @Override

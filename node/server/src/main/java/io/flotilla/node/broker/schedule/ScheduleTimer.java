@@ -1,9 +1,11 @@
-package io.flotilla.node.partition;
+package io.flotilla.node.broker.schedule;
 
 import io.flotilla.node.core.log.ScheduleChanges;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.partition.Partition;
+import io.flotilla.node.partition.PartitionSet;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PublishDue;

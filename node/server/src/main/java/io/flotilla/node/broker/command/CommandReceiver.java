@@ -1,0 +1,97 @@
+package io.flotilla.node.broker.command;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.node.broker.request.Messages;
+import io.flotilla.node.broker.request.PeerCalls;
+import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.node.core.log.CommandKind;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.partition.Partition;
+import io.flotilla.node.router.Router;
+import io.flotilla.proto.internal.v1.OffsetChange;
+import io.flotilla.proto.internal.v1.Proposal;
+import io.flotilla.proto.internal.v1.ProposalResult;
+import io.flotilla.proto.internal.v1.ProposeCommandsResponse;
+import io.flotilla.proto.internal.v1.UpdateOffsetsRequest;
+import io.flotilla.proto.internal.v1.UpdateOffsetsResponse;
+import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.OffsetCommand;
+import io.flotilla.proto.state.v1.PartitionCommand;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The leader's side of {@link CommandSender}: proposes commands that this or another node has sent.
+ * Thread-safe; non-blocking.
+ *
+ * @param handlers for the kinds of commands that are not proposed as they are
+ */
+public record CommandReceiver(Router router, Map<PartitionCommand.CommandCase, Handler> handlers) {
+  /** Completes a command with what only the leader knows, proposes it, and explains a rejection. */
+  public interface Handler {
+    CompletableFuture<AppendOutcome> propose(
+        Partition led, Proposal proposal, RequestContext context);
+  }
+
+  /** Never fails: each command has its own result. */
+  public CompletableFuture<ProposeCommandsResponse> receive(
+      List<Proposal> proposals, RequestContext context) {
+    List<CompletableFuture<ProposalResult>> results = new ArrayList<>();
+    for (Proposal proposal : proposals) {
+      results.add(
+          CompletableFuture.completedFuture(proposal)
+              .thenCompose(one -> propose(one, context))
+              .thenApply(outcome -> ProposalResult.newBuilder().setOutcome(outcome).build())
+              .exceptionally(CommandReceiver::failed));
+    }
+    return PeerCalls.all(results)
+        .thenApply(all -> ProposeCommandsResponse.newBuilder().addAllResults(all).build());
+  }
+
+  /** The call that nodes use below feature level 3. */
+  public CompletableFuture<UpdateOffsetsResponse> receive(
+      UpdateOffsetsRequest request, RequestContext context) {
+    return receive(
+            request.getUpdatesList().stream().map(CommandReceiver::proposal).toList(), context)
+        .thenApply(
+            all -> Messages.parse(UpdateOffsetsResponse.parser(), all.toByteString(), "results"));
+  }
+
+  private static Proposal proposal(OffsetChange change) {
+    Proposal.Builder proposal = Proposal.newBuilder();
+    try {
+      proposal
+          .getCommandBuilder()
+          .setPartitionId(change.getPartitionId())
+          .setCommittedOffset(OffsetCommand.parseFrom(change.getCommand()));
+    } catch (InvalidProtocolBufferException e) {
+      throw FlotillaException.invalid("command is not an OffsetCommand: " + e.getMessage());
+    }
+    return (change.hasInitial() ? proposal.setInitial(change.getInitial()) : proposal).build();
+  }
+
+  private CompletableFuture<AppendOutcome> propose(Proposal proposal, RequestContext context) {
+    PartitionCommand command = proposal.getCommand();
+    if (!CommandKind.of(command).sendable()) {
+      throw FlotillaException.invalid(
+          "only a partition's leader may propose this " + command.getCommandCase());
+    }
+    if (command.getConsumerGroup().hasDelete() && !router.image().isStandby()) {
+      throw FlotillaException.notLeader("this node does not know the cluster as a standby", null);
+    }
+    Partition led = router.led(command.getPartitionId());
+    Handler handler = handlers.get(command.getCommandCase());
+    return handler == null
+        ? led.propose(command, context.user())
+        : handler.propose(led, proposal, context);
+  }
+
+  static ProposalResult failed(Throwable fault) {
+    return ProposalResult.newBuilder()
+        .setFailure(StatusMapper.toFailure(StatusMapper.rejection(fault)))
+        .build();
+  }
+}

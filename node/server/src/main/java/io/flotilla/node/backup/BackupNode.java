@@ -120,7 +120,7 @@ public record BackupNode(
   }
 
   /** The last free space of a disk is for the Raft logs and the store. */
-  void requireRoom(BackupFolder folder) {
+  void requireDiskSpace(BackupFolder folder) {
     if (disks.isFull(config.id()) && isOnDataDisk(folder)) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE,

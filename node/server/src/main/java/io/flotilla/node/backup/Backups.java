@@ -70,7 +70,7 @@ public final class Backups implements AutoCloseable {
     this.node = node;
     SaveLimits limits =
         SaveLimits.forHeap(Runtime.getRuntime().maxMemory(), node.config().backup().verifyEvery());
-    this.uploads = new Uploads(threads.uploads, limits, node::requireRoom);
+    this.uploads = new Uploads(threads.uploads, limits, node::requireDiskSpace);
     this.closings = new TopicClosings(node);
     this.peers = new BackupPeers(node, this::run);
     this.groups = new LedGroups(node, threads, uploads);

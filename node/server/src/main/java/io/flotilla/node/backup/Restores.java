@@ -56,7 +56,7 @@ public final class Restores {
   private final BackupNode node;
   private final ClusterTarget target;
   private final RestoreContext context;
-  private final Semaphore turns = new Semaphore(BackupThreads.RESTORES_MAX);
+  private final Semaphore permits = new Semaphore(BackupThreads.RESTORES_MAX);
   private final Map<Long, RunningRestore> running = new ConcurrentHashMap<>();
   private BackupNode.@Nullable Leadership leadership; // Confined to the thread of reconcile.
 
@@ -84,7 +84,7 @@ public final class Restores {
     for (RestoreJob job : wanted.values()) {
       RunningRestore one =
           new RunningRestore(
-              job, new Restorer(job.getNumber(), folder(job), target, context), turns);
+              job, new Restorer(job.getNumber(), folder(job), target, context), permits);
       running.put(job.getNumber(), one);
       one.wake();
     }

@@ -31,7 +31,7 @@ final class RunningRestore implements AutoCloseable {
   final Restorer restorer;
 
   private final RestoreJob job;
-  private final Semaphore turns;
+  private final Semaphore permits;
   private final TaskThread thread =
       new TaskThread("flotilla-restore", "a restore failed; retrying");
   private volatile @Nullable FlotillaException obstacle;
@@ -44,12 +44,12 @@ final class RunningRestore implements AutoCloseable {
   private long retryMs = RETRY_MS_MIN;
 
   /**
-   * @param turns limits the restores that hold segments in memory
+   * @param permits limits the restores that hold segments in memory
    */
-  RunningRestore(RestoreJob job, Restorer restorer, Semaphore turns) {
+  RunningRestore(RestoreJob job, Restorer restorer, Semaphore permits) {
     this.job = job;
     this.restorer = restorer;
-    this.turns = turns;
+    this.permits = permits;
   }
 
   /** Runs a step soon. */
@@ -69,7 +69,7 @@ final class RunningRestore implements AutoCloseable {
   private void step() {
     cancelNext.run();
     Duration pause = Duration.ofMillis(retryMs);
-    if (!turns.tryAcquire()) {
+    if (!permits.tryAcquire()) {
       obstacle = FlotillaException.throttled("it waits for earlier restores", pause);
     } else {
       try {
@@ -82,7 +82,7 @@ final class RunningRestore implements AutoCloseable {
       } catch (RuntimeException e) {
         failed(BackupPeers.rejection(e));
       } finally {
-        turns.release();
+        permits.release();
       }
     }
     cancelNext = thread.after(pause, this::step);

@@ -41,7 +41,7 @@ public final class Holding implements AutoCloseable {
 
   /**
    * Like {@link #tryAdd}, and also charges the pool of {@link #limitBy}, if any, until this holding
-   * is closed. There it takes no room from its own caller.
+   * is closed. There it takes no capacity from its own caller.
    */
   public boolean tryAddWithPart(long more) {
     synchronized (ledger) {
@@ -58,8 +58,8 @@ public final class Holding implements AutoCloseable {
 
   /**
    * Like {@link #tryAdd}, for work that grows in steps and ends if one is rejected. It takes no
-   * room from its own caller, and a rejection releases everything at once. So of several such
-   * works, the last one gets all the room.
+   * capacity from its own caller, and a rejection releases everything at once. So of several such
+   * works, the last one gets all the capacity.
    */
   public boolean addOrClose(long more) {
     synchronized (ledger) {

@@ -8,7 +8,7 @@ public enum Pool {
   STREAMS,
 
   /**
-   * The part of {@link #HEAP} that holds requests which wait for room on other nodes. It has a
+   * The part of {@link #HEAP} that holds requests which wait for capacity on other nodes. It has a
    * lower limit. Otherwise full nodes would wait for each other.
    */
   FORWARDS,

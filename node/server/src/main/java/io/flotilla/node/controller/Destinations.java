@@ -23,7 +23,7 @@ record Destinations(
     Map<Integer, NodeState> states,
     PartitionConfig limits,
     Map<Integer, NodeLoad> loads,
-    DiskRoom disks) {
+    DiskUsage disks) {
 
   private static final NodeState UNKNOWN =
       new NodeState(false, false, Duration.ZERO, Duration.ZERO);
@@ -67,8 +67,8 @@ record Destinations(
     if (state.full()) {
       return "has a full disk";
     }
-    if (!disks.fits(group, load.id(), DiskRoom.FILLED_MAX)) {
-      return "would use over " + DiskRoom.FILLED_MAX + " % of its disk capacity";
+    if (!disks.fits(group, load.id(), DiskUsage.FILLED_MAX)) {
+      return "would use over " + DiskUsage.FILLED_MAX + " % of its disk capacity";
     }
     if (load.groups >= limits.groupsMax()) {
       return "has " + load.groups + " Raft groups, which is its limit";
@@ -115,7 +115,7 @@ record Destinations(
     List<Integer> others = group.nodeIds().stream().filter(node -> node != from).toList();
     return !group.nodeIds().contains(to.id())
         && takes(to, group)
-        && disks.fits(group, to.id(), DiskRoom.BALANCED_MAX)
+        && disks.fits(group, to.id(), DiskUsage.BALANCED_MAX)
         && (!sharesRack(to.id(), others) || sharesRack(from, others));
   }
 
@@ -130,9 +130,9 @@ record Destinations(
     return "node "
         + node
         + " uses over "
-        + DiskRoom.RELIEVED_ABOVE
+        + DiskUsage.RELIEVED_ABOVE
         + " % of its disk capacity, and no node that may take this replica would stay below "
-        + DiskRoom.BALANCED_MAX
+        + DiskUsage.BALANCED_MAX
         + " %";
   }
 

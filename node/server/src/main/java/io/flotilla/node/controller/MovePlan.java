@@ -29,7 +29,7 @@ import java.util.TreeMap;
  *   <li>Groups get as many replicas as their topics specify; the hidden topic gets three, as far as
  *       there are nodes.
  *   <li>No two replicas of a group stay on one rack while another rack is free.
- *   <li>Replicas leave nodes that are short of disk space ({@link DiskRoom}).
+ *   <li>Replicas leave nodes that are short of disk space ({@link DiskUsage}).
  *   <li>Load ({@link Shares}) is balanced. A replica moves only between nodes whose loads differ by
  *       at least 20 % of the average, and only if that reduces the difference. So balancing
  *       terminates, and small changes move nothing.
@@ -65,7 +65,7 @@ final class MovePlan {
   private final Map<Long, RaftGroupTraffic.Use> uses;
   private final RaftGroupShares shares;
   private final Map<Integer, NodeLoad> loads;
-  private final DiskRoom disks;
+  private final DiskUsage disks;
   private final Destinations destinations;
   private final Map<Integer, Integer> moving = new HashMap<>(); // by node
   private final Map<Long, String> obstacles = new TreeMap<>();
@@ -86,7 +86,7 @@ final class MovePlan {
     this.uses = uses;
     this.shares = new RaftGroupShares(image, uses);
     this.loads = NodeLoad.of(image, image.nodes().values(), shares::of);
-    this.disks = new DiskRoom(image, states, uses);
+    this.disks = new DiskUsage(image, states, uses);
     this.destinations = new Destinations(image, states, limits, loads, disks);
     Collection<RaftGroupInfo> groups = image.groups().values();
     groups.stream()

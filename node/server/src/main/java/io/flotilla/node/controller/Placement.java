@@ -253,10 +253,10 @@ final class Placement {
     }
     // Each node should lead a group with this replica count, however many others exist.
     boolean few = fit.size() < groupsFor(Integer.MAX_VALUE);
-    boolean room =
+    boolean mayOpen =
         (few || (hasSlots(replicas) && opened.size() < openedMax))
             && nodes(replicas).stream().allMatch(node -> node.groups < limits.groupsMax());
-    return room || (lightest.isEmpty() && chosen.isEmpty())
+    return mayOpen || (lightest.isEmpty() && chosen.isEmpty())
         ? open(replicas, false)
         : lightest.orElse(null);
   }

@@ -113,7 +113,7 @@ final class TopicCommandQueue {
     pump();
   }
 
-  /** Proposes a change of an existing topic immediately, if the user's share has room. */
+  /** Proposes a change of an existing topic immediately, if the user's share has capacity. */
   CompletableFuture<MetadataOutcome> alter(
       String user, Supplier<CompletableFuture<MetadataOutcome>> propose) {
     if (!alterations.tryAcquire(user)) {

@@ -60,7 +60,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private static final long REQUEST_SECONDS_MAX = 40;
 
   /** In the form of the console's errors, since only the console takes bodies. */
-  private static final byte[] NO_ROOM =
+  private static final byte[] NO_CAPACITY =
       "{\"message\":\"this node has no memory for this request now: try again later\"}"
           .getBytes(StandardCharsets.UTF_8);
 
@@ -185,7 +185,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private void handle(NettyExchange exchange) {
     long before = Budget.threadNanos();
     try {
-      if (exchange.hasRoom()) {
+      if (exchange.bodyFits()) {
         service.handler().handle(exchange);
       } else {
         refuse(exchange);
@@ -205,8 +205,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private static void refuse(NettyExchange exchange) throws IOException {
     try (exchange) {
       exchange.getResponseHeaders().set("Content-Type", "application/json");
-      exchange.sendResponseHeaders(HttpResponseStatus.SERVICE_UNAVAILABLE.code(), NO_ROOM.length);
-      exchange.getResponseBody().write(NO_ROOM);
+      exchange.sendResponseHeaders(
+          HttpResponseStatus.SERVICE_UNAVAILABLE.code(), NO_CAPACITY.length);
+      exchange.getResponseBody().write(NO_CAPACITY);
     }
   }
 

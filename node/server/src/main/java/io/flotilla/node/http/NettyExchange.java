@@ -71,7 +71,7 @@ final class NettyExchange extends HttpExchange {
     request.headers().forEach(header -> requestHeaders.add(header.getKey(), header.getValue()));
   }
 
-  boolean hasRoom() {
+  boolean bodyFits() {
     return requestBody != null;
   }
 

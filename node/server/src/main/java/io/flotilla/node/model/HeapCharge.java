@@ -14,6 +14,6 @@ public interface HeapCharge {
         }
       };
 
-  /** Charges the bytes while the work runs. Throws THROTTLED if there is no room for them. */
+  /** Charges the bytes while the work runs. Throws THROTTLED if there is no capacity for them. */
   <T> T during(long bytes, Supplier<T> work);
 }

@@ -102,9 +102,9 @@ final class ReplicaSampler {
 
   private long behindNanos(long group, Replica replica, String peer, Map<Key, Long> seen) {
     long now = time.nanos();
-    Key place = new Key(group, peer);
-    long well = replica.isCaughtUp(peer) ? now : wellAt.getOrDefault(place, now);
-    seen.put(place, well);
+    Key key = new Key(group, peer);
+    long well = replica.isCaughtUp(peer) ? now : wellAt.getOrDefault(key, now);
+    seen.put(key, well);
     return now - well;
   }
 

@@ -104,7 +104,7 @@ public final class LogPurge {
       adapter.purge(replicas.get(i).getRaftLog(), logs.get(i).purgeIndex());
     }
     extraBytes = sum(logs, KeptLog::extraBytes);
-    double ofDisk = (double) extraBytes / Math.max(1, Math.min(budget.disk(), budget.room()));
+    double ofDisk = (double) extraBytes / Math.max(1, Math.min(budget.disk(), budget.diskMax()));
     double ofHeap = (double) sum(logs, KeptLog::heapBytes) / budget.heap();
     budgetUsed = Math.min(1, Math.max(ofDisk, ofHeap));
     return sum(logs, KeptLog::unflushedHeapBytes) > budget.heap() / 2;

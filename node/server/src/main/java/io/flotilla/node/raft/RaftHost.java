@@ -369,7 +369,7 @@ public final class RaftHost implements AutoCloseable {
    */
   public void rebuildIfDue(long group, List<String> members) {
     List<String> peers = members.stream().filter(peer -> !peer.equals(peerId)).toList();
-    if (rebuilds.isOffline(group) || backlog.lacksRoom(ids.of(group))) {
+    if (rebuilds.isOffline(group) || backlog.lacksSpace(ids.of(group))) {
       long minIndex = Math.max(applied(group).index(), listener.votesFrom(group));
       var unused = rebuilds.begin(group, peers, minIndex, "the disk is short of space");
     } else if (!isQuarantined(group) && rebuilds.isDamaged(group) && !peers.isEmpty()) {

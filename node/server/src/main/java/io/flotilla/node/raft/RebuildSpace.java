@@ -98,7 +98,7 @@ final class RebuildSpace implements Rebuild.Space {
   public void reserve(long eventBytes) {
     bytesLeft = eventBytes;
     long bytes = eventBytes + otherBytes;
-    makeRoom(bytes);
+    freeSpace(bytes);
     long spare = spare() + listener.disk().keptLogBytes();
     synchronized (admitted) {
       if (!admitted.contains(this)) {
@@ -111,7 +111,7 @@ final class RebuildSpace implements Rebuild.Space {
     }
   }
 
-  private void makeRoom(long bytes) {
+  private void freeSpace(long bytes) {
     long lacking = bytes - spare() - listener.disk().keptLogBytes();
     if (lacking <= 0 || bytes <= ALWAYS_BYTES) {
       lacksSinceNanos = null;

@@ -207,7 +207,7 @@ record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreC
     present.values().stream()
         .filter(AccessState::getRestored)
         .forEach(gone -> changes.add(0, change().addDeleteAccess(gone.getWho()).build()));
-    if (!wanted.isEmpty() && !hasRoomForRestrictions(changes)) {
+    if (!wanted.isEmpty() && !restrictionsFit(changes)) {
       String warning =
           ("no users or rules are restored: with those of this cluster, they exceed the limit of"
                   + " %d users or %d rules")
@@ -233,7 +233,7 @@ record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreC
   }
 
   /** Whether all rows fit that can restrict others. Only users with tokens may be left out. */
-  private boolean hasRoomForRestrictions(List<AlterRestore> changes) {
+  private boolean restrictionsFit(List<AlterRestore> changes) {
     Map<String, Integer> rules = new HashMap<>();
     target.image().access().rows().forEach((who, row) -> rules.put(who, row.getRulesCount()));
     for (AlterRestore change : changes) {

@@ -45,7 +45,7 @@ public final class Uploads {
   private final SaveLimits limits;
   private final Consumer<BackupFolder> check;
   private final int bytesMax;
-  private final Semaphore room;
+  private final Semaphore capacity;
   private final Semaphore reads = new Semaphore(READS_MAX, true);
   private final LongAdder objects = new LongAdder();
   private final LongAdder bytes = new LongAdder();
@@ -62,7 +62,7 @@ public final class Uploads {
     this.threads = threads;
     this.limits = limits;
     this.bytesMax = 5 * limits.segmentBytes();
-    this.room = new Semaphore(bytesMax, true);
+    this.capacity = new Semaphore(bytesMax, true);
   }
 
   SaveLimits limits() {
@@ -74,12 +74,12 @@ public final class Uploads {
     return Math.max(1, limits.segmentBytes() >> halvings.get());
   }
 
-  /** Waits for room, and starts an upload. A failed upload never cleans up. */
+  /** Waits for capacity, and starts an upload. A failed upload never cleans up. */
   Future<Void> start(BackupFolder folder, String name, ByteString message) {
     int halved = halvings.get();
     int cost =
         (int) Math.min(bytesMax, Math.max((long) message.size() << halved, bytesMax / COUNT_MAX));
-    take(room, cost, "earlier uploads to " + folder.url(""));
+    take(capacity, cost, "earlier uploads to " + folder.url(""));
     return CompletableFuture.runAsync(
         () -> {
           long beganNanos = System.nanoTime();
@@ -92,7 +92,7 @@ public final class Uploads {
             large = cost >= limits.dueBytes();
           } finally {
             adapt(halved, System.nanoTime() - beganNanos, large);
-            room.release(cost);
+            capacity.release(cost);
           }
         },
         threads);

@@ -158,10 +158,10 @@ record BackupSources(
   ListBackupsResponse list(ListBackupsRequest request) {
     ListBackupsResponse.Builder response =
         ListBackupsResponse.newBuilder().setUrl(buckets.apply(request.getUrl()).url());
-    int room = TOPICS_MAX;
+    int topicsLeft = TOPICS_MAX;
     for (BackupFolder folder : BackupFolder.all(buckets.apply(request.getUrl()), CLUSTERS_MAX)) {
-      ClusterBackup one = describe(folder, request.getPrefix(), room);
-      room -= one.getTopicsCount();
+      ClusterBackup one = describe(folder, request.getPrefix(), topicsLeft);
+      topicsLeft -= one.getTopicsCount();
       response.addClusters(one);
     }
     return response.build();

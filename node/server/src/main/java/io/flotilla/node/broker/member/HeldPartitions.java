@@ -138,8 +138,9 @@ final class HeldPartitions {
 
   /** Selects the partitions that may be asked for events now. */
   private Predicate<HeldPartition> served() {
-    boolean room = turns().stream().mapToLong(HeldPartition::heldBytes).sum() <= HELD_BYTES_MAX;
-    return one -> room || one.heldBytes() > 0;
+    boolean belowLimit =
+        turns().stream().mapToLong(HeldPartition::heldBytes).sum() <= HELD_BYTES_MAX;
+    return one -> belowLimit || one.heldBytes() > 0;
   }
 
   private boolean isAmbiguous(HeldPartition one, EventChunk chunk) {

@@ -26,7 +26,7 @@ final class FirstBatches {
   enum Lower {
     NO,
     /**
-     * It may be on its way to a former leader, or have found no room here. Clients repeat their
+     * It may be on its way to a former leader, or have found no capacity here. Clients repeat their
      * lowest open batch first, so a second attempt shows that there is none.
      */
     ELSEWHERE,

@@ -25,15 +25,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The append of one Kafka record batch. While there is no room for it, it waits and tries again: a
- * rejection would let later batches overtake it. A forwarded batch gives up after 5 s, and its
- * connection then ends. Its steps run one after the other.
+ * The append of one Kafka record batch. While there is no capacity for it, it waits and tries
+ * again: a rejection would let later batches overtake it. A forwarded batch gives up after 5 s, and
+ * its connection then ends. Its steps run one after the other.
  */
 final class RecordAppend {
 
-  private static final long ROOM_PAUSE_MS = 50;
+  private static final long CAPACITY_PAUSE_MS = 50;
 
-  /** The leader's room may be held by requests that wait for this node. So this wait must end. */
+  /**
+   * The leader's capacity may be held by requests that wait for this node. So this wait must end.
+   */
   private static final long FORWARDED_WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 
   /** Stands for the id 0. Kafka gives that to its first producer; here it means "no producer". */
@@ -41,7 +43,8 @@ final class RecordAppend {
 
   /**
    * Completes when the next batch cannot overtake this one. Forwarded batches have no order, so for
-   * them that is when the leader has answered. False if the batch has given up waiting for room.
+   * them that is when the leader has answered. False if the batch has given up waiting for
+   * capacity.
    */
   final CompletableFuture<Boolean> sent = new CompletableFuture<>();
 
@@ -176,7 +179,7 @@ final class RecordAppend {
             return CompletableFuture.failedFuture(why);
           }
           return new CompletableFuture<TopicInfo>()
-              .completeOnTimeout(topic, ROOM_PAUSE_MS, TimeUnit.MILLISECONDS)
+              .completeOnTimeout(topic, CAPACITY_PAUSE_MS, TimeUnit.MILLISECONDS)
               .thenComposeAsync(same -> attempt(same, batch), context.account());
         });
   }

@@ -64,9 +64,9 @@ public final class RecordPublishApi {
   }
 
   /**
-   * Appends each part, or fails it alone. A part for which there is no room waits. If another node
-   * has no room for 5 s, the part fails with THROTTLED, and no later request may begin. The result
-   * completes on any thread.
+   * Appends each part, or fails it alone. A part for which there is no capacity waits. If another
+   * node has no capacity for 5 s, the part fails with THROTTLED, and no later request may begin.
+   * The result completes on any thread.
    *
    * @param sent run when no later request can overtake this one. It must not block
    */

@@ -27,7 +27,7 @@ final class ByteRate implements QuotaMeter {
   private long rate;
 
   @GuardedBy("this")
-  private long ticket;
+  private long position;
 
   ByteRate(Limit limit, boolean unary, Caller caller, Usage usage, Supplier<AccessImage> access) {
     this.limit = limit;
@@ -38,7 +38,8 @@ final class ByteRate implements QuotaMeter {
     this.usage = usage;
     this.seen = access.get();
     this.rate = limit.of(caller.name(), caller.rights());
-    this.ticket = rate == 0 ? 0 : bucket.take(0, rate); // A new call waits for existing debt, too.
+    this.position =
+        rate == 0 ? 0 : bucket.take(0, rate); // A new call waits for existing debt, too.
   }
 
   @Override
@@ -78,7 +79,7 @@ final class ByteRate implements QuotaMeter {
     long last = bucket.take(bytes, rate);
     // A message that passes while the stream waits, such as a keepalive, must not send the stream
     // to the back of the queue.
-    ticket = waits ? ticket + bytes : last;
+    position = waits ? position + bytes : last;
     if (delayMs() > 0) {
       usage.exceeded(limit);
     }
@@ -92,6 +93,6 @@ final class ByteRate implements QuotaMeter {
       seen = now;
       rate = limit.of(caller.name(), caller.rights());
     }
-    return rate == 0 ? 0 : bucket.delayMs(ticket, rate);
+    return rate == 0 ? 0 : bucket.delayMs(position, rate);
   }
 }

@@ -6,7 +6,7 @@ import io.flotilla.node.model.Time;
 /**
  * The token bucket for one rate limit of one user. It holds one second of tokens. Its balance may
  * become negative, since the size of a message is known only on arrival. A caller that takes tokens
- * gets a ticket, and waits until its tokens and those of all earlier callers are refilled. So
+ * gets a position, and waits until its tokens and those of all earlier callers are refilled. So
  * streams take turns, and none starves. Thread-safe.
  */
 final class TokenBucket {
@@ -30,7 +30,7 @@ final class TokenBucket {
     this.filledNanos = time.nanos();
   }
 
-  /** Takes tokens, even if the balance becomes negative, and returns the ticket. */
+  /** Takes tokens, even if the balance becomes negative, and returns the position. */
   synchronized long take(long count, long perSecond) {
     fill(perSecond);
     tokens -= (double) count;
@@ -47,10 +47,10 @@ final class TokenBucket {
     return ms;
   }
 
-  /** The time until the ticket is due; 0 if it is due now. */
-  synchronized long delayMs(long ticket, long perSecond) {
+  /** The time until the position is due; 0 if it is due now. */
+  synchronized long delayMs(long position, long perSecond) {
     fill(perSecond);
-    double missing = (double) (ticket - taken) - tokens;
+    double missing = (double) (position - taken) - tokens;
     return missing <= 0 ? 0 : (long) Math.ceil(missing * 1_000 / (double) perSecond);
   }
 

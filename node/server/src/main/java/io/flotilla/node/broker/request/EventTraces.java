@@ -57,13 +57,13 @@ public final class EventTraces {
   public static List<Event> with(TraceContext context, List<Event> events, BatchLimits limits) {
     List<Event> traced = new ArrayList<>(events.size());
     for (Event event : events) {
-      boolean takes = header(event, TraceContext.PARENT) == null && room(event, limits);
+      boolean takes = header(event, TraceContext.PARENT) == null && contextFits(event, limits);
       traced.add(takes ? with(context, event) : event);
     }
     return traced;
   }
 
-  private static boolean room(Event event, BatchLimits limits) {
+  private static boolean contextFits(Event event, BatchLimits limits) {
     int bytes = BYTES_MAX;
     for (Header header : event.getHeadersList()) {
       bytes += header.getSerializedSize();

@@ -44,7 +44,7 @@ record ProducerCommands(MetadataState state) {
     NamedProducerState known =
         row == null ? null : MetadataReader.parse(NamedProducerState.parser(), row);
     if (known == null) {
-      requireRoom(command.getOwner());
+      requireCapacity(command.getOwner());
     }
     NamedProducerState next =
         (known == null || command.getHeldEpoch() > known.getEpoch()
@@ -63,7 +63,7 @@ record ProducerCommands(MetadataState state) {
     state.raiseRevision(batch);
   }
 
-  private void requireRoom(long owner) {
+  private void requireCapacity(long owner) {
     List<NamedProducerState> all = state.producers().named();
     if (!Owners.hasRoom(
         owner,

@@ -108,10 +108,10 @@ public final class ClientSocket extends ChannelInboundHandlerAdapter implements 
   @Override
   public void channelRead(ChannelHandlerContext context, Object accepted) {
     Channel channel = (Channel) accepted;
-    long room = budget.limit(Pool.CONNECTIONS) - budget.held(Pool.CONNECTIONS) + SPARE;
+    long capacity = budget.limit(Pool.CONNECTIONS) - budget.held(Pool.CONNECTIONS) + SPARE;
     ClientConnection connection =
         new ClientConnection(
-            channel, budget, encrypted, encrypted ? Math.min(room, ANONYMOUS_MAX) : room);
+            channel, budget, encrypted, encrypted ? Math.min(capacity, ANONYMOUS_MAX) : capacity);
     Ends ends = new Ends(channel.localAddress(), channel.remoteAddress());
     connections.put(ends, connection);
     meters.connected();

@@ -15,7 +15,7 @@ public interface Receiver {
    */
   void opened(boolean encrypted, @Nullable AuthenticatedUser certified);
 
-  /** Whether a request of this API may wait until another node has room for it. */
+  /** Whether a request of this API may wait until another node has capacity for it. */
   boolean waitsForOtherNodes(short apiKey);
 
   /** Takes a frame, without its length. The holding has the frame's heap. */

@@ -105,16 +105,16 @@ public record DescribeCalls(Metadata metadata) {
             .filter(topic -> topic.name().compareTo(from.topicName()) >= 0)
             .sorted(Comparator.comparing(Topic::name))
             .toList();
-    int room = limit;
+    int partitionsLeft = limit;
     for (Topic topic : rest) {
       int count = topic.partitions().size();
       int first =
           topic.name().equals(from.topicName()) ? Math.min(count, from.partitionIndex()) : 0;
-      int end = Math.min(count, first + room);
-      if (room > 0 || count == 0) {
+      int end = Math.min(count, first + partitionsLeft);
+      if (partitionsLeft > 0 || count == 0) {
         page.topics().add(part(topic, found, first, end, call));
       }
-      room -= end - first;
+      partitionsLeft -= end - first;
       if (end < count) {
         return page.setNextCursor(
             new DescribeTopicPartitionsResponseData.Cursor()

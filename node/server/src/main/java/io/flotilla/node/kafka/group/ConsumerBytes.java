@@ -67,8 +67,8 @@ final class ConsumerBytes {
       short version = reader.readShort();
       return version < 0 ? null : parser.apply(reader, (short) Math.min(version, newest));
     } catch (RuntimeException opaque) {
-      if (opaque instanceof FlotillaException noRoom && noRoom.retryAfter() != null) {
-        throw noRoom;
+      if (opaque instanceof FlotillaException throttled && throttled.retryAfter() != null) {
+        throw throttled;
       }
       return null;
     }

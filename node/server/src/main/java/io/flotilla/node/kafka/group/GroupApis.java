@@ -111,7 +111,7 @@ public final class GroupApis {
       if (results.size() >= atOnce) {
         before = CompletableFuture.allOf(before, results.get(results.size() - atOnce));
       }
-      var begun = before.thenApplyAsync(room -> new Begun<>(serve.apply(part)), threads);
+      var begun = before.thenApplyAsync(ready -> new Begun<>(serve.apply(part)), threads);
       results.add(begun.thenCompose(Begun::result));
       before = begun;
     }

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The socket of one Kafka client. It splits the input into frames, and charges buffers and frames
  * to the caller. A frame gets its heap only when all of it has arrived, so a false length costs
- * nothing. While the caller has no room for a frame, reading pauses. Confined to the event loop,
- * except as {@link Transport} says.
+ * nothing. While the caller has no capacity for a frame, reading pauses. Confined to the event
+ * loop, except as {@link Transport} says.
  */
 final class FrameChannel extends ByteToMessageDecoder implements Transport {
   private static final int FRAME_BYTES_MAX = 16 << 20;
@@ -47,7 +47,7 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
   /** The estimated heap of a request without its frame and its fields. */
   private static final int CALL_BYTES = 4 << 10;
 
-  private static final long ROOM_PAUSE_MS = 20;
+  private static final long CAPACITY_PAUSE_MS = 20;
 
   /** Kafka's default of {@code connections.max.idle.ms}. */
   private static final Duration IDLE_MAX = Duration.ofMinutes(10);
@@ -72,7 +72,7 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
   private @Nullable Receiver connection;
   private long chargedBytes;
   private boolean paused;
-  private boolean awaitsRoom;
+  private boolean awaitsCapacity;
   private boolean inputEnded;
   private boolean closing;
 
@@ -119,7 +119,7 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
     if (closing) {
       in.skipBytes(in.readableBytes());
     }
-    if (paused || awaitsRoom || in.readableBytes() < Integer.BYTES) {
+    if (paused || awaitsCapacity || in.readableBytes() < Integer.BYTES) {
       return;
     }
     int length = in.getInt(in.readerIndex());
@@ -137,17 +137,17 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
         in.skipBytes(Integer.BYTES).readBytes(frame);
         connection().receive(ByteBuffer.wrap(frame), heap);
       } else {
-        awaitRoom(true);
+        awaitCapacity(true);
         var unused =
             channel
                 .eventLoop()
-                .schedule(() -> awaitRoom(false), ROOM_PAUSE_MS, TimeUnit.MILLISECONDS);
+                .schedule(() -> awaitCapacity(false), CAPACITY_PAUSE_MS, TimeUnit.MILLISECONDS);
       }
     }
   }
 
-  private void awaitRoom(boolean waits) {
-    awaitsRoom = waits;
+  private void awaitCapacity(boolean waits) {
+    awaitsCapacity = waits;
     readingChanged();
   }
 
@@ -160,8 +160,8 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
   }
 
   private void readingChanged() {
-    socket.pause(channel, paused || awaitsRoom);
-    if (!paused && !awaitsRoom) {
+    socket.pause(channel, paused || awaitsCapacity);
+    if (!paused && !awaitsCapacity) {
       execute(this::decodeBuffered);
     }
   }
@@ -171,7 +171,7 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
     try {
       if (context != null && !closing) {
         channelRead(context, Unpooled.EMPTY_BUFFER);
-        if (inputEnded && !paused && !awaitsRoom) {
+        if (inputEnded && !paused && !awaitsCapacity) {
           connection().inputEnded();
         }
       }

@@ -36,10 +36,10 @@ public final class KeptLog {
    * The limits for all logs of a node together, in bytes.
    *
    * @param disk for {@link #extraBytes}; held entries may exceed it
-   * @param room for {@link #extraBytes}, held or not
+   * @param diskMax for {@link #extraBytes}, held or not
    * @param heap for {@link #heapBytes}; held entries may take twice as much
    */
-  public record Budget(long disk, long room, long heap) {}
+  public record Budget(long disk, long diskMax, long heap) {}
 
   private final List<LogFile> files;
   private final List<Long> members;
@@ -94,7 +94,7 @@ public final class KeptLog {
     shrink(logs, KeptLog::heapBytes, budget.heap, log -> log.use() != Use.HELD);
     shrink(logs, KeptLog::heapBytes, LongMath.saturatedMultiply(2, budget.heap), log -> true);
     shrink(logs, KeptLog::extraBytes, budget.disk, log -> log.use() != Use.HELD);
-    shrink(logs, KeptLog::extraBytes, budget.room, log -> true);
+    shrink(logs, KeptLog::extraBytes, budget.diskMax, log -> true);
   }
 
   private static void shrink(

@@ -60,7 +60,7 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
 
   private final LongAdder received = new LongAdder();
   private final Set<Backlog> replays = ConcurrentHashMap.newKeySet();
-  private final Room room;
+  private final DiskSpace space;
   private final Function<RaftGroupId, @Nullable Progress> progress;
   private final LongSupplier bytesMax;
 
@@ -68,7 +68,7 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
   public record Progress(long applied, long committed) {}
 
   /** The disk space for replays. */
-  public interface Room {
+  public interface DiskSpace {
     /** Takes the bytes of all replays: those that wait to be applied, and those still to come. */
     boolean isLacking(long unappliedBytes, long missingBytes);
   }
@@ -78,10 +78,10 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
    * @param bytesMax the unapplied bytes of one stream above which it is paused
    */
   public ApplyBacklogInterceptor(
-      Function<RaftGroupId, @Nullable Progress> progress, LongSupplier bytesMax, Room room) {
+      Function<RaftGroupId, @Nullable Progress> progress, LongSupplier bytesMax, DiskSpace space) {
     this.progress = progress;
     this.bytesMax = bytesMax;
-    this.room = room;
+    this.space = space;
   }
 
   /** The bytes of all entries that have arrived, repeated ones included. */
@@ -90,8 +90,8 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
   }
 
   /** Whether a group's replay waits for disk space. */
-  public boolean lacksRoom(RaftGroupId group) {
-    return replays.stream().anyMatch(replay -> replay.lacksRoom && group.equals(replay.group));
+  public boolean lacksSpace(RaftGroupId group) {
+    return replays.stream().anyMatch(replay -> replay.lacksSpace && group.equals(replay.group));
   }
 
   @Override
@@ -138,7 +138,7 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
     private final NavigableMap<Long, Integer> sizeByIndex = new TreeMap<>();
     private volatile long bytes;
     private volatile long missingBytes;
-    private volatile boolean lacksRoom;
+    private volatile boolean lacksSpace;
     private long committed;
 
     /** Whether the last request began with a committed entry. */
@@ -175,21 +175,21 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
     synchronized boolean isFull() {
       Progress now = group == null ? null : progress.apply(group);
       if (now == null) {
-        lacksRoom = false;
+        lacksSpace = false;
         return false;
       }
       forget(sizeByIndex.headMap(now.applied(), true));
       if (now.applied() >= committed) { // A rebuild may have overtaken the replay.
         replays.remove(this);
       }
-      lacksRoom =
+      lacksSpace =
           replays.contains(this)
-              && room.isLacking(
+              && space.isLacking(
                   sum(replay -> replay.bytes),
                   missingBytes < SHORT_REPLAY_BYTES
                       ? missingBytes
                       : sum(replay -> replay.missingBytes));
-      if (lacksRoom) {
+      if (lacksSpace) {
         return true;
       }
       // With nothing to apply, the replica needs the next message for its commit index.

@@ -143,7 +143,7 @@ final class BlobCollector {
   private boolean collect(long all, ReclaimPolicy policy) throws RocksDBException, IOException {
     long free = Files.getFileStore(directory).getUsableSpace();
     long keyBytes = database.getLongProperty(table, "rocksdb.live-sst-files-size");
-    long room = Math.min(free / 4, Math.max(STEP_BYTES, STEP_TIMES_KEYS * keyBytes));
+    long stepBytes = Math.min(free / 4, Math.max(STEP_BYTES, STEP_TIMES_KEYS * keyBytes));
     double share = policy.garbageShare();
     long garbage = database.getLongProperty(table, "rocksdb.live-blob-file-garbage-size");
     boolean changed = Math.abs(garbage - garbageThen) > (foundThen ? 0 : all / CHANGE_SHARE);
@@ -163,7 +163,8 @@ final class BlobCollector {
               .sorted(Comparator.comparingDouble(file -> (double) file.live() / file.bytes()))
               .toList();
       long freed = worst.stream().mapToLong(BlobFile::garbage).sum();
-      foundThen = (!paused || policy.isUrgent(freed, keyBytes)) && writeAgain(worst, room, policy);
+      foundThen =
+          (!paused || policy.isUrgent(freed, keyBytes)) && writeAgain(worst, stepBytes, policy);
       if (foundThen) {
         pauseEndNanos = System.nanoTime() + ReclaimPolicy.nanosAfterKeys(keyBytes);
         return true;
@@ -181,7 +182,7 @@ final class BlobCollector {
               .limit(filesMax / MERGED_SHARE)
               .toList();
       // A merge may compact all keys, so a few small files are not worth one.
-      return smallest.size() == filesMax / MERGED_SHARE && writeAgain(smallest, room, policy);
+      return smallest.size() == filesMax / MERGED_SHARE && writeAgain(smallest, stepBytes, policy);
     }
     return false;
   }
@@ -196,14 +197,14 @@ final class BlobCollector {
         .filter(file -> unreadable.getIfPresent(file.number()) == null);
   }
 
-  /** Rewrites the first files whose live rows fit in the room; at least one. False if none. */
-  private boolean writeAgain(List<BlobFile> candidates, long room, ReclaimPolicy policy)
+  /** Rewrites the first files whose live rows fit in one step; at least one. False if none. */
+  private boolean writeAgain(List<BlobFile> candidates, long stepBytes, ReclaimPolicy policy)
       throws RocksDBException, IOException {
     List<BlobFile> files = new ArrayList<>();
     long bytes = 0;
     for (BlobFile file : candidates) {
       bytes += file.live();
-      if (bytes > room && !files.isEmpty()) {
+      if (bytes > stepBytes && !files.isEmpty()) {
         break;
       }
       files.add(file);

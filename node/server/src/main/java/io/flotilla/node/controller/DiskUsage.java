@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Tracks the disk utilization of each node. A node's capacity (room) is the size of its replicas
- * plus the space that it can still use. So a large disk that other programs have mostly filled
- * counts as a small, empty one. Not thread-safe.
+ * Tracks the disk utilization of each node. A node's capacity is the size of its replicas plus the
+ * space that it can still use. So a large disk that other programs have mostly filled counts as a
+ * small, empty one. Not thread-safe.
  */
-final class DiskRoom {
+final class DiskUsage {
 
   /** In percent. No move fills a node beyond this. */
   static final int FILLED_MAX = 85;
@@ -27,7 +27,7 @@ final class DiskRoom {
   static final int BALANCED_MAX = 75;
 
   private static final class Bytes {
-    double room;
+    double capacity;
     long held;
     long coming;
     long going;
@@ -36,7 +36,7 @@ final class DiskRoom {
   private final Map<Long, RaftGroupTraffic.Use> uses;
   private final Map<Integer, Bytes> nodes = new HashMap<>();
 
-  DiskRoom(
+  DiskUsage(
       MetadataImage image, Map<Integer, NodeState> states, Map<Long, RaftGroupTraffic.Use> uses) {
     this.uses = uses;
     for (RaftGroupInfo group : image.groups().values()) {
@@ -45,7 +45,8 @@ final class DiskRoom {
         move(group, group.wantedNodes(), 1);
       }
     }
-    states.forEach((node, state) -> of(node).room = (double) state.spareBytes() + of(node).held);
+    states.forEach(
+        (node, state) -> of(node).capacity = (double) state.spareBytes() + of(node).held);
   }
 
   private Bytes of(int node) {
@@ -69,7 +70,7 @@ final class DiskRoom {
    */
   boolean fits(RaftGroupInfo group, int node, int percent) {
     Bytes bytes = of(node);
-    return bytes.held + bytes.coming + size(group) <= bytes.room * percent / 100
+    return bytes.held + bytes.coming + size(group) <= bytes.capacity * percent / 100
         || group.nodeIds().contains(node);
   }
 
@@ -79,7 +80,7 @@ final class DiskRoom {
    */
   double excess(int node) {
     Bytes bytes = of(node);
-    return bytes.coming > 0 ? 0 : bytes.held - bytes.going - bytes.room * RELIEVED_ABOVE / 100;
+    return bytes.coming > 0 ? 0 : bytes.held - bytes.going - bytes.capacity * RELIEVED_ABOVE / 100;
   }
 
   /**

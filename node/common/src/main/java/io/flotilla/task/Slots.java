@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A semaphore that users share. A slot may stand for a task, a place in a queue, or a byte. A user
- * gets slots only if it then has no more than were free, so it cannot take all. An empty name
- * stands for all users, and may take all. Thread-safe.
+ * A semaphore that no single user can exhaust. A slot may stand for a task, a place in a queue, or
+ * a byte. A user may hold about half of what the other users leave. The empty user name is exempt
+ * from that rule, and may take all slots. Thread-safe.
  */
 public final class Slots {
 

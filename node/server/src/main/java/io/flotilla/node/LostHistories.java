@@ -31,8 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the events of a history that the cluster has left, and tells the operator where they are.
- * They are in replicas that have diverged, or that a forced recovery replaces. Thread-safe.
+ * A replica that has diverged, or that a forced recovery replaces, may hold acknowledged events
+ * that the cluster no longer has. This class preserves them, and tells the operator where they are.
+ * Thread-safe.
  */
 final class LostHistories implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LostHistories.class);

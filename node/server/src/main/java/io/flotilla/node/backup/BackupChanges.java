@@ -33,7 +33,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Starts the backup, and accepts foreign points. Runs on the metadata leader, and blocks. */
+/**
+ * Starts the backup, and lets an operator accept {@link ForeignPoints}, so that old objects are
+ * deleted again. Runs on the metadata leader, and blocks.
+ */
 record BackupChanges(BackupNode node, BackupPeers peers) {
 
   private static final long KEEP_MS_DEFAULT = Duration.ofDays(7).toMillis();

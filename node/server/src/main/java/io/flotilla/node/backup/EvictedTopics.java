@@ -36,7 +36,10 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a node does for the events that are only in the bucket. Thread-safe. */
+/**
+ * Tiered storage on a node: reads evicted events, which are only in the bucket, and checks that a
+ * new backup folder has them all. Also evicts at an operator's request. Thread-safe.
+ */
 record EvictedTopics(BackupNode node, BackupPeers peers) {
   private static final Logger LOG = LoggerFactory.getLogger(EvictedTopics.class);
   private static final RateLimiter WARNINGS = RateLimiter.create(0.1);

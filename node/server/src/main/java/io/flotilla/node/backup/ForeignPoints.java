@@ -4,7 +4,8 @@ import io.flotilla.node.backup.restore.SavedCluster;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What another copy of this cluster has written to its folder.
+ * The restore points in this cluster's backup folder that it did not write. They come from a
+ * cluster that runs on copies of its disks, and so has the same id.
  *
  * @param newest null if there is no such point
  * @param keptUntilUnixMs when they may be deleted, once they are accepted

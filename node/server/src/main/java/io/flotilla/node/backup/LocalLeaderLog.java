@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
-/** One leadership of a Raft group on this node. Thread-safe. */
+/** The backup's access to a Raft group, for as long as this node leads it. Thread-safe. */
 record LocalLeaderLog(BackupNode node, long raftGroup, BackupNode.Leadership leadership)
     implements LeaderLog {
 

@@ -25,7 +25,7 @@ import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 
 /**
- * One leadership of the metadata on this node. Thread-safe.
+ * The backup's access to the metadata, for as long as this node leads it. Thread-safe.
  *
  * @param notingMs how long step 1 of the next round may take
  */

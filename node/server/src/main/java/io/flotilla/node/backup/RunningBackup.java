@@ -35,8 +35,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repeats the rounds and the collector, during one leadership of the metadata and one run. Each has
- * a thread. Thread-safe.
+ * Periodically writes a restore point, and deletes old objects, each on its own thread. Ends when
+ * this node stops leading the metadata, or the backup is stopped or restarted. Thread-safe.
  */
 final class RunningBackup implements AutoCloseable {
 

@@ -3,7 +3,10 @@ package io.flotilla.node.budget;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import org.jspecify.annotations.Nullable;
 
-/** What one call or connection holds of one pool. Close it when that is free. Thread-safe. */
+/**
+ * The amount that one call or connection has reserved in a {@link Pool}. Closing it releases that
+ * amount. Thread-safe.
+ */
 public final class Holding implements AutoCloseable {
 
   private final Ledger ledger;

@@ -1,6 +1,6 @@
 package io.flotilla.node.budget;
 
-/** What callers can hold. Each pool has its own limit. */
+/** The resources that are counted for each caller. Each has its own limit. */
 public enum Pool {
   /** Bytes of open calls, parsed requests, and the state of streams. */
   HEAP,

@@ -1,6 +1,7 @@
 /**
- * What each caller makes this node hold and compute, and who gives way when that is too much. Knows
- * no protocol. Start with {@link io.flotilla.node.budget.Budget}. Layer 0.
+ * Keeps one caller from exhausting the node: counts each caller's memory, connections and CPU time,
+ * and limits the largest when they run out. Independent of the protocol. Start with {@link
+ * io.flotilla.node.budget.Budget}. Layer 0.
  */
 @NullMarked
 package io.flotilla.node.budget;

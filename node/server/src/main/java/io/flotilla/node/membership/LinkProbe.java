@@ -16,9 +16,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Times echoes from one other node, on a connection of its own. An echo is late by what it takes
- * beyond five times the fastest one, so distance is no delay. Confined to the monitor's thread;
- * never blocks.
+ * Measures the link to one other node with echo calls, on a connection of its own. A distant node
+ * must not look slow, so only the time beyond five times the fastest echo counts as delay. Confined
+ * to the monitor's thread; never blocks.
  */
 final class LinkProbe implements AutoCloseable {
 

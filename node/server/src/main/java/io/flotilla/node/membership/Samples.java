@@ -2,7 +2,7 @@ package io.flotilla.node.membership;
 
 import java.util.Arrays;
 
-/** A time in milliseconds for each of the last ten seconds. Confined to one thread. */
+/** A probe's latency in ms, for each of the last ten seconds. Confined to one thread. */
 final class Samples {
 
   static final int SECONDS = 10;

@@ -2,7 +2,7 @@ package io.flotilla.node.model;
 
 import java.util.function.Supplier;
 
-/** Pays for a decompressed batch that one task needs. */
+/** Counts a decompressed batch against its caller's memory budget, while a task uses it. */
 public interface HeapCharge {
 
   /** Nobody pays. */

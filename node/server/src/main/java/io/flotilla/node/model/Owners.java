@@ -3,8 +3,9 @@ package io.flotilla.node.model;
 import java.util.stream.LongStream;
 
 /**
- * The rules for rows that belong to a user, such as members and committed offsets. An owner is a
- * number that the serving node derives from the caller's login. It is 0 without a login. Stateless.
+ * Keeps a user from changing another's rows, such as members and committed offsets, and from
+ * filling a shared table. A row's owner is a number that the serving node derives from the caller's
+ * login. It is 0 without a login. Stateless.
  */
 public final class Owners {
   /** Explains {@link #hasRoom} in an error. */

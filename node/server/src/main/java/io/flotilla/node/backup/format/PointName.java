@@ -9,7 +9,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The name of a point: NUMBER-WRITER-TIME-whole, or -partial. So a listing is enough to choose one.
+ * The name of a restore point: NUMBER-WRITER-TIME-whole, or -partial. It says enough to choose a
+ * point from a listing of the bucket, without downloading any.
  *
  * @param writer identifies the leadership of the metadata that wrote it
  * @param endedUnixMs it has nothing that happened after this time

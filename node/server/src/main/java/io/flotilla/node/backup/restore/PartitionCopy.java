@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A partition of a backup on its way into a cluster. One thread at a time changes it. */
+/** The progress of restoring one partition. One thread at a time changes it. */
 final class PartitionCopy {
 
   final CatalogTopic topic;

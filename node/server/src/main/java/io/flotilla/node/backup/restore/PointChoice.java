@@ -23,7 +23,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the point that a request means. Confined to one thread; blocks. */
+/**
+ * Chooses the restore point for a request: the newest, the last before a time, or a named one.
+ * Confined to one thread; blocks.
+ */
 public final class PointChoice {
 
   private final BackupFolder folder;

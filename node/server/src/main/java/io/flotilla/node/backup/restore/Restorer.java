@@ -31,10 +31,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries one restore out, on the metadata leader. It creates all topics, closed. Then it imports
- * their events and committed offsets, small topics first, and opens each when it is complete. All
- * progress is in the logs and the metadata, so the next leader continues. One thread at a time
- * calls {@link #step}; any may ask for the progress.
+ * Runs one restore, on the metadata leader. It creates all topics, closed to clients. Then it
+ * imports their events and committed offsets, small topics first, and opens each when it is
+ * complete. All progress is replicated, so the next leader can continue. One thread at a time calls
+ * {@link #step}; any may ask for the progress.
  */
 public final class Restorer {
 

@@ -15,10 +15,11 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Imports the scheduled events of partitions, after their logs. It adds the rows that a partition
- * has not reached. If the waiting events then differ from the source's, the partition discards all
- * rows and imports them again. That happens on a standby whose source has lost rows in a recovery,
- * or has forgotten rows that the standby never saw. Blocks; confined to one thread.
+ * Restores the scheduled events of partitions, after their logs. The rows are numbered, so only
+ * those after a partition's last one are imported. On a standby that may not be enough: the source
+ * may have lost rows in a recovery, or deleted rows that the standby never saw. So if the waiting
+ * events still differ from the source's, the partition discards all rows and imports them again.
+ * Blocks; confined to one thread.
  */
 final class ScheduleImport {
 

@@ -24,9 +24,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A restore that does not end: it imports each new point of its source, in order. A point's
- * committed offsets come after the events of all its topics. So a promotion at any moment finds no
- * offset ahead of events. Confined to one thread at a time.
+ * A restore that keeps importing each new restore point of its source, in order. An operator may
+ * promote the standby at any moment, and committed offsets must then not be ahead of events. So it
+ * imports a point's offsets only after the events of all topics. Confined to one thread at a time.
  */
 final class Standby {
 

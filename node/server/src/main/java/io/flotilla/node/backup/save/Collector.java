@@ -33,11 +33,11 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the objects that no point of the window needs. Nothing else deletes any. It runs on the
- * metadata leader, and needs no upload, since the bucket may be full. Confined to one thread.
+ * The backup's garbage collector, and the only code that deletes its objects. It runs on the
+ * metadata leader, and uploads nothing, since the bucket may be full. Confined to one thread.
  *
- * <p>It keeps the points of the window, and the last one before it. Cycles only rise from point to
- * point. So that oldest point alone tells what can go.
+ * <p>It keeps the restore points of the retention window, and the last one before it. A later point
+ * never uses older manifests, so the oldest kept point alone decides what can be deleted.
  *
  * @param doneNanos when each Raft group was done, so that a retry repeats only those that failed
  */

@@ -27,9 +27,10 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * Evicts the segments of a Raft group that its topics' local limits let go. It reads each one back
- * first. It needs no lock against the rounds: the log accepts only the segment that is still
- * listed. Thread-safe; its methods block.
+ * Tiered storage for a Raft group: deletes events from the disks when they are in the backup and
+ * exceed their topic's local limits. The bucket then has the only copy, so each segment is first
+ * downloaded and verified. If a segment is replaced meanwhile, the state machine rejects its
+ * eviction, so no lock is needed. Thread-safe; its methods block.
  */
 public final class Evictions {
   /** One step reads this many segments back at most, so that other Raft groups get their turn. */

@@ -40,9 +40,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Backs one Raft group up, during one leadership and one run. A round has two steps. The first
- * notes the committed offsets. The second uploads segments, and then a manifest. Between rounds,
- * {@link #maintain} replaces segments. Only one thread may use it at a time; all methods block.
+ * Backs up one Raft group on its leader, until the leader changes or the backup stops. For each
+ * restore point, {@link Rounds} runs two steps: the first records the committed offsets, and the
+ * second uploads segments and a manifest. Between rounds, {@link #maintain} replaces lost and
+ * outdated segments. Only one thread may use it at a time; all methods block.
  */
 public final class GroupBackup {
 

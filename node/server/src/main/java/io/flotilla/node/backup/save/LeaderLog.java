@@ -7,7 +7,7 @@ import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import java.util.List;
 
-/** One leadership of a Raft group, as the backup uses it. Thread-safe. */
+/** What the backup needs of a Raft group. Valid until its leader changes. Thread-safe. */
 public interface LeaderLog {
 
   /** This node's metadata. */

@@ -16,9 +16,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
- * Writes the manifests of one cycle. They are one list of entries, which is split into numbered
- * objects, the parts. A manifest is the list up to its end. If one is not finished, later ones skip
- * its parts. Confined to one thread at a time.
+ * Writes a chain of incremental manifests (a cycle). They share one growing list of entries, which
+ * is uploaded in numbered objects, the parts. Each manifest consists of all parts so far, except
+ * those of manifests that were never finished. Confined to one thread at a time.
  */
 final class ManifestWriter {
 

@@ -8,7 +8,7 @@ import io.flotilla.proto.state.v1.AlterBackup;
 import io.flotilla.proto.state.v1.PointWriters;
 import java.util.List;
 
-/** One leadership of the metadata, as the backup uses it. Thread-safe; the calls block. */
+/** What the backup needs of the metadata leader, until that changes. Thread-safe; blocks. */
 public interface MetadataLeader {
 
   MetadataImage image();

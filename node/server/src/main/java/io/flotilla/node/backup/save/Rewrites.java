@@ -25,13 +25,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces segments that are lost, or that hold events which the log no longer has. Confined to one
- * thread at a time.
+ * Uploads segments again if they are lost, or hold events that the log no longer has. Confined to
+ * one thread at a time.
  *
- * <p>A segment is stale if compaction has removed events of its partition since it was read. It may
- * hold a tombstone that its replacement lacks. So stale segments are replaced from the first one
- * on, while compaction waits. And a point must have named each one before, so that a standby sees
- * its tombstones.
+ * <p>After compaction, a replacement may lack a tombstone. If an earlier segment still had the
+ * deleted value, a restore would bring it back. So segments are replaced oldest first, while
+ * compaction pauses. Each must also have been in a restore point, so that a standby sees its
+ * tombstones.
  */
 final class Rewrites {
 

@@ -35,10 +35,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the rounds of the backup, during one leadership of the metadata and one run. A round asks
- * all Raft groups for their committed offsets, and only then for their events. So a worker's input
- * never counts as done while its output is missing. If anything has changed, it writes a point.
- * Confined to one thread; blocks.
+ * Writes restore points, on the metadata leader: one in each round, if anything has changed.
+ *
+ * <p>Raft groups cannot be saved at the same instant. If a point had a consumer's committed offset
+ * but not the events that it had published before, those would be lost. So a round saves the
+ * offsets of all Raft groups before any events. Confined to one thread; blocks.
  */
 public final class Rounds {
 

@@ -5,7 +5,7 @@ import io.flotilla.node.model.Time;
 import java.util.function.LongSupplier;
 
 /**
- * What the writers of one run share.
+ * The dependencies of the classes that write a backup, from its start to its stop.
  *
  * @param run identifies the time from a start of the backup to its stop
  * @param time the nodes' agreed time, and this node's monotonic clock

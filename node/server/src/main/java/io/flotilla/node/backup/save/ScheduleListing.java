@@ -7,9 +7,9 @@ import io.flotilla.proto.state.v1.ScheduleState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the manifests of a cycle list a partition's scheduled events. Each row is listed once.
- * The listing begins again if a row was forgotten before it was listed, because it may have
- * replaced a listed one. Immutable.
+ * Tracks which rows of a partition's scheduled events are already in the manifests, so that only
+ * new ones are uploaded. A row that was deleted before its upload may have replaced an uploaded
+ * one, so all rows are then uploaded again. Immutable.
  *
  * @param number all rows up to this one are listed
  * @param since the summary when the first of them was read. Only later rows replace them

@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
 /**
- * Uploads objects side by side, with a limit on the bytes that they hold. On a slow line, large
+ * Uploads objects in parallel, with a limit on the bytes that they hold. On a slow network, large
  * uploads would all time out. So that limit and the size of objects are halved while uploads are
  * slow. Thread-safe.
  */

@@ -17,9 +17,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * One call that the {@link Gate} has admitted. A listener passes it to one entry method, whose work
- * gets its {@link RequestContext} only here: after the request is counted against the quota, and
- * authorized by {@link Permissions}. Changes are written to the audit log. Thread-safe.
+ * The proof that the {@link Gate} has admitted a call. Each method of the broker's API requires
+ * one, so no listener can skip the checks. The method gets its {@link RequestContext} only from
+ * here, after the request is counted against the quota and authorized by {@link Permissions}.
+ * Changes are written to the audit log. Thread-safe.
  */
 public final class Admission {
 

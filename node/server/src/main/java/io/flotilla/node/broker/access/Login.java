@@ -7,8 +7,8 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a connection has shown to {@link ConnectionLogins}. It is checked again for each call.
- * Immutable.
+ * The result of a connection's login: a user, or the reason why there is none. Credentials can
+ * expire or be revoked, so it is checked again for each call. Immutable.
  */
 public final class Login {
   private final @Nullable AuthenticatedUser user;

@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Takes the rows of consumer groups in any order, and keeps those of the first groups by name. It
- * keeps only whole groups, and at least one. Not thread-safe.
+ * Builds one page of a listing that is sorted by consumer group, from rows that arrive in any
+ * order. A page has at least one group, and never splits a group's rows. Not thread-safe.
  */
 final class GroupPage<T> {
   private final TreeMap<String, List<T>> byGroup = new TreeMap<>();

@@ -31,8 +31,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits offsets for Kafka clients. The coordinator checks the member and gives our generations;
- * the partitions store the offsets and fence by these. Thread-safe; non-blocking.
+ * Commits offsets for Kafka clients, in two steps. The coordinator checks the member, and returns
+ * its generation for each partition. The partitions then store the offsets, unless they have seen a
+ * higher generation. docs/internals/kafka.md explains the races. Thread-safe; non-blocking.
  */
 record KafkaCommits(Router router, KafkaCalls calls, OffsetRouting offsets) {
   /** As Kafka's {@code offset.metadata.max.bytes}, which also counts characters. */

@@ -29,8 +29,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The offsets of a Kafka client's request, with their partitions. Each ends with a result or a
- * failure. Also has the steps that commits and fetches share. Thread-safe once it is filled.
+ * The partitions of a Kafka client's OffsetCommit or OffsetFetch, each with its own result or
+ * error. Also has the steps that both requests share. Thread-safe once it is filled.
  */
 final class OffsetParts {
   /** The most partitions in one step. With their metadata, they fit into a call between nodes. */

@@ -25,8 +25,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Finds the ordered work groups of a topic, whose keys must stay in their partitions. Thread-safe;
- * non-blocking.
+ * Adding partitions moves keys, which would break the order of a work group. This class finds the
+ * ordered work groups of a topic, so that the change can be refused. Thread-safe; non-blocking.
  */
 public record OrderedWork(Router router, GroupCalls calls, OffsetRouting offsets) {
 

@@ -8,9 +8,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes a session's messages to a serial executor. An assignment is complete, so it replaces one
- * that is still waiting there. Otherwise they would pile up while their user is delayed.
- * Thread-safe.
+ * Passes a coordinator's messages to a member's serial executor. Assignments could pile up there
+ * while the user is throttled. Each lists all of the member's partitions, so only the newest is
+ * kept. Thread-safe.
  */
 public final class NewestAssignment {
 

@@ -8,8 +8,8 @@ import io.flotilla.proto.v1.PublishResponse;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Publishes for the caller of another call, such as a worker's dead letters. That call counts the
- * quota. Thread-safe.
+ * Publishes on behalf of another call, with its caller's permissions: a worker's dead letters, for
+ * example. That call must count the bytes against the quota. Thread-safe.
  */
 public record PublishForCaller(PublishApi api) {
   /** Throws PERMISSION_DENIED unless the caller may write the topic. */

@@ -25,9 +25,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The append of one Kafka record batch. While there is no capacity for it, it waits and tries
- * again: a rejection would let later batches overtake it. A forwarded batch gives up after 5 s, and
- * its connection then ends. Its steps run one after the other.
+ * Appends one Kafka record batch. Rejecting it under overload would let later batches overtake it,
+ * so it waits and tries again. Nodes could wait for each other that way, so a forwarded batch fails
+ * after 5 s, and its connection then ends. Its steps run one after the other.
  */
 final class RecordAppend {
 

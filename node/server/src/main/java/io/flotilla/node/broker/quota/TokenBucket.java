@@ -6,8 +6,8 @@ import io.flotilla.node.model.Time;
 /**
  * The token bucket for one rate limit of one user. It holds one second of tokens. Its balance may
  * become negative, since the size of a message is known only on arrival. A caller that takes tokens
- * gets a position, and waits until its tokens and those of all earlier callers are refilled. So
- * streams take turns, and none starves. Thread-safe.
+ * gets a position: the total taken so far. It waits until the bucket is refilled up to there, so
+ * streams are served in order, and none starves. Thread-safe.
  */
 final class TokenBucket {
 

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Authorizes and finds the partitions of a request whose parts fail alone. Checks the permission
- * once for each topic. Not thread-safe.
+ * Authorizes and finds the partitions of a request in which each partition can fail separately.
+ * Checks the permission once for each topic. Not thread-safe.
  */
 public final class PartitionLookup {
 

@@ -20,10 +20,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One call that schedules or cancels an event. The name may be known in a partition that it had
- * before the topic grew, so those are asked first. From then on they reject nodes that still route
- * by an earlier count. So a name never has rows in two partitions. Commands are idempotent, and are
- * retried after an unknown outcome.
+ * One call that schedules or cancels an event. After partitions were added, the event's name (key
+ * and id) maps to another partition, where a retry would store it twice. So the call first asks the
+ * partitions that the name mapped to before. From then on, those reject nodes that still use an
+ * older partition count. Commands are idempotent, and are retried after an unknown outcome.
  *
  * @param change has the action
  */

@@ -2,7 +2,7 @@ package io.flotilla.node.broker.stream;
 
 import com.google.protobuf.MessageLite;
 
-/** Counts a call's messages against its caller's quota. A unary call in debt is rejected. */
+/** Counts a call's messages against its caller's quota. A unary call over quota is rejected. */
 public interface QuotaMeter {
 
   /** For calls without a limit on bytes. */

@@ -8,8 +8,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Runs tasks one after the other. Unlike Guava's, it gives its thread back after a short turn, so a
- * busy stream cannot keep it. Thread-safe.
+ * Runs tasks one after the other on a shared pool. Unlike Guava's sequential executor, it yields
+ * its thread after a short time slice, so a busy stream cannot starve others. Thread-safe.
  */
 public final class SerialExecutor implements Executor {
 

@@ -25,8 +25,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads topics for a listener whose requests name many of them, and fail for each alone.
- * Thread-safe.
+ * Describes topics for requests that name many of them, and need a separate result or error for
+ * each, as Kafka's do. Thread-safe.
  */
 public final class CatalogApi {
   /** The bounds of a topic's times and sizes. */

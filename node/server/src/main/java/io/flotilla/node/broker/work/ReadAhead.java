@@ -6,9 +6,9 @@ import io.flotilla.node.budget.Pool;
 import java.util.concurrent.Executor;
 
 /**
- * Asks a stream for many requests at a time. Each request for more passes through three threads. If
- * acks were read one by one, each would get a Raft entry of its own. Confined to the stream's
- * serial executor, except {@link #handle}.
+ * Reads many requests of a stream at a time. Asking the transport for more passes through three
+ * threads, so acks that were read one by one would arrive too far apart to share a Raft entry.
+ * Confined to the stream's serial executor, except {@link #handle}.
  */
 final class ReadAhead {
 

@@ -25,8 +25,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the responses of a Work stream. Joined may wait, but always comes first. Confined to the
- * stream's serial executor.
+ * Writes the responses of a Work stream. The response Joined may be held back, but is always sent
+ * before any other. Confined to the stream's serial executor.
  */
 final class WorkResponses {
   private final WorkContext node;

@@ -15,9 +15,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Decides which partitions are discovered: they appeared after a consumer group had subscribed, so
- * it reads them from their earliest event. Subscriptions outlast their members, as committed
- * offsets do. Pure.
+ * A consumer group that starts at "latest" would skip the first events of partitions that are
+ * created after it has subscribed. This class decides which partitions those are. They are called
+ * discovered, and are read from their earliest event. A subscription counts even after its members
+ * have left. Pure.
  */
 public final class Discovery {
   private Discovery() {}

@@ -4,7 +4,10 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.OwnedPartition;
 import io.flotilla.proto.state.v1.RestoreGroup;
 
-/** Notices from a committed offset that a coordinator was restored from an older snapshot. Pure. */
+/**
+ * A coordinator that was restored from an old disk gives out generations that partitions already
+ * fence. This class detects that from a committed offset, and raises the group's generation. Pure.
+ */
 final class LostGenerations {
   private LostGenerations() {}
 

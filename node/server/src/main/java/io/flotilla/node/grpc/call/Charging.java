@@ -11,9 +11,9 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 
 /**
- * Reports the steps of a call to its {@link ChargedCall}, and rejects a call for which its caller
- * has no room. Every service needs it, before any work. Runs on flotilla-call, or on an event loop
- * for a rejected call. Stateless.
+ * Reports the steps of a call to its {@link ChargedCall}, and rejects a call that exceeds its
+ * caller's memory budget. Every service needs it, before any work. Runs on flotilla-call, or on an
+ * event loop for a rejected call. Stateless.
  *
  * @param withLogin whether {@code CallGate} follows. Its rejections become statuses here
  */

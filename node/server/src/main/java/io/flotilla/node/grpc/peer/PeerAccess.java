@@ -19,9 +19,10 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 
 /**
- * Decides who may use the services between nodes. A node in the mode none has no certificate, so a
- * stranger looks the same. Such callers are served only while a node in that mode is known, and
- * never change who may log in. Stateless.
+ * Restricts the services between nodes to callers with a node's certificate. While a cluster is
+ * being secured, nodes with {@code security.mode} none have no certificate yet, and look like any
+ * anonymous caller. So such callers are served as long as one of these nodes is known, but may
+ * never change users or tokens. Stateless.
  */
 public record PeerAccess(NodeSecurity security) implements ServerInterceptor {
 

@@ -10,9 +10,10 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.LogFile;
 
 /**
- * Decides which files of a Raft log stay. At first these are all that any member lacks. {@link
- * #fit} then gives up the oldest ones until the logs of a node fit its budget. The newest file
- * always stays, and so do entries that are not durable in the store. Pure; confined to one thread.
+ * Decides which files of a Raft log are kept for replicas that lag. It starts with all files that
+ * any member lacks. {@link #fit} then drops the oldest ones until the logs of a node fit its
+ * budget. The newest file always stays, and so do entries that the store has not flushed. Pure;
+ * confined to one thread.
  */
 public final class KeptLog {
 

@@ -1,6 +1,7 @@
 /**
- * Finds replicas whose log belongs to another history than that of their leader, as after a restore
- * of volume snapshots. Start with {@link io.flotilla.node.raft.history.DivergenceCheck}.
+ * After disks are restored from snapshots, two logs can differ at the same term and index, which
+ * Raft cannot detect. This package finds and stops such replicas. Start with {@link
+ * io.flotilla.node.raft.history.DivergenceCheck}.
  */
 @NullMarked
 package io.flotilla.node.raft.history;

@@ -5,9 +5,9 @@ import java.nio.file.FileStore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides how much writing the space of deleted rows is worth. Freeing it at once would keep the
- * disk busy, and never freeing it would fill the disk. So garbage waits while there is room, and
- * the limits tighten gradually until a tenth of the disk is free. Pure.
+ * Decides when files are rewritten to free the space of deleted rows. Doing so at once would keep
+ * the disk busy, and never doing so would fill it. So the less space is free, the less garbage is
+ * tolerated, down to a minimum when a tenth of the disk is free. Pure.
  *
  * @param freeBytes with the space that others free when it is needed
  */

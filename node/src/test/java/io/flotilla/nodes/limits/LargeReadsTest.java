@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.node.budget.Account;
 import io.flotilla.node.budget.Pool;
-import io.flotilla.node.budget.Room;
+import io.flotilla.node.budget.ReadCapacity;
 import io.flotilla.nodes.fixture.ClusterFixture;
 import io.flotilla.nodes.fixture.Responses;
 import io.flotilla.proto.types.v1.ReceivedEvent;
@@ -129,10 +129,10 @@ class LargeReadsTest extends ClusterFixture {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void subscribersThatStopLoseTheirTurnsAndLaterMissNothing(boolean relayed) {
+  void subscribersThatStopLoseTheirPermitsAndLaterMissNothing(boolean relayed) {
     Channel channel = connect(relayed ? stranger(topic, 0) : leader(topic, 0));
     List<Reader<?>> stopped = new ArrayList<>();
-    for (int i = 0; i < 3; i++) { // The connection has room for two.
+    for (int i = 0; i < 3; i++) { // The connection has capacity for two.
       Reader<?> reader = open(Rpc.SUBSCRIBE, channel, "");
       reader.responses.take(1);
       assertThat(reader.responses.await(1)).hasSize(1);
@@ -148,44 +148,45 @@ class LargeReadsTest extends ClusterFixture {
   void aFetchThatIsCancelledWhileItWaitsFreesItsMemory() {
     int node = leader(topic, 0);
     try (Account rival = account(node)) {
-      Room.Ticket turn = takeAll(rival.rooms().served());
+      ReadCapacity.Permit permit = takeAll(rival.readCapacity().served());
       long before = budget(node).held(Pool.HEAP);
       var responses = new Responses<FetchRequest, FetchResponse>();
       ConsumerServiceGrpc.newStub(connect(node))
           .withDeadlineAfter(Duration.ofDays(1))
           .fetch(FetchRequest.newBuilder().setTopic(topic.getName()).build(), responses);
-      await().until(() -> rival.rooms().served().othersWait(Set.of()));
+      await().until(() -> rival.readCapacity().served().othersWait(Set.of()));
 
       responses.cancel();
-      await().until(() -> !rival.rooms().served().othersWait(Set.of()));
-      turn.close();
+      await().until(() -> !rival.readCapacity().served().othersWait(Set.of()));
+      permit.close();
 
       await().until(() -> budget(node).held(Pool.HEAP) <= before);
     }
   }
 
   @Test
-  void aStalledStreamLosesItsTurnAlsoIfTheOtherNodeHasRestarted() {
+  void aStalledStreamLosesItsPermitAlsoIfTheOtherNodeHasRestarted() {
     int node = stranger(topic, 0);
     Topic small = create(1, 3).getTopic();
     try (Account rival = account(node)) {
-      Room.Ticket ahead = takeAll(rival.rooms().ahead()); // So the batch is announced.
-      Room.Ticket turn = takeAll(rival.rooms().relayed());
+      ReadCapacity.Permit ahead =
+          takeAll(rival.readCapacity().ahead()); // So the batch is announced.
+      ReadCapacity.Permit permit = takeAll(rival.readCapacity().relayed());
       var stalled = new Responses<FetchStreamRequest, FetchStreamResponse>();
       var fetch = FetchStreamRequest.newBuilder().setCreditBytes(1);
       fetch.addAddBuilder().setFetchId(1).setTopic(topic.getName()).setStart(at(0));
       fetch.addAddBuilder().setFetchId(2).setTopic(small.getName()).setStart(at(0));
       ConsumerServiceGrpc.newStub(connect(node)).fetchStream(stalled).onNext(fetch.build());
-      await().until(() -> rival.rooms().relayed().othersWait(Set.of()));
+      await().until(() -> rival.readCapacity().relayed().othersWait(Set.of()));
       publish(node, small, 0, "uses up the credit");
       await().until(() -> stalled.seen().stream().anyMatch(one -> one.getBatchesCount() > 0));
 
       cluster.restart(leader(topic, 0));
       budget(leader(topic, 0)).limitBuffers(() -> POOL_BYTES);
       ahead.close();
-      turn.close();
+      permit.close();
 
-      takeAll(rival.rooms().relayed()).close();
+      takeAll(rival.readCapacity().relayed()).close();
     }
   }
 
@@ -194,10 +195,10 @@ class LargeReadsTest extends ClusterFixture {
     return budget(node).unlimited("anybody", () -> {});
   }
 
-  private static Room.Ticket takeAll(Room.Lane room) {
-    Room.Ticket ticket = room.announce(POOL_BYTES, () -> {});
-    await().atMost(Duration.ofSeconds(30)).until(ticket::isAdmitted);
-    return ticket;
+  private static ReadCapacity.Permit takeAll(ReadCapacity.Limit limit) {
+    ReadCapacity.Permit permit = limit.request(POOL_BYTES, () -> {});
+    await().atMost(Duration.ofSeconds(30)).until(permit::isGranted);
+    return permit;
   }
 
   private static Reader<?> open(Rpc rpc, Channel channel, String group) {

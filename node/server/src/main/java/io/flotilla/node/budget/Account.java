@@ -12,13 +12,13 @@ public final class Account implements Executor, AutoCloseable {
   final Share leaf;
   private final Ledger ledger;
   private final Scheduler scheduler;
-  private final Rooms rooms;
+  private final ReadCapacity readCapacity;
 
   Account(Share leaf, Ledger ledger, Scheduler scheduler) {
     this.leaf = leaf;
     this.ledger = ledger;
     this.scheduler = scheduler;
-    this.rooms = ledger.rooms(leaf.caller);
+    this.readCapacity = ledger.readCapacity(leaf.caller);
   }
 
   /** A new, empty holding. */
@@ -27,8 +27,8 @@ public final class Account implements Executor, AutoCloseable {
   }
 
   /** Where the caller's large reads take turns. */
-  public Rooms rooms() {
-    return rooms;
+  public ReadCapacity readCapacity() {
+    return readCapacity;
   }
 
   /** Whether the caller holds over half of the pool. Work that can wait should then wait. */

@@ -3,7 +3,6 @@ package io.flotilla.node.budget;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
@@ -59,15 +58,13 @@ final class Ledger {
     };
   }
 
-  /** Opens the caller's rooms to one more connection. */
-  synchronized Rooms rooms(Share caller) {
-    if (caller.rooms.isEmpty()) {
-      LongSupplier quarter =
-          () -> Math.min(left(caller, Pool.HEAP), left(caller, Pool.BUFFERS)) / 4;
-      caller.rooms = List.of(new Room(quarter), new Room(quarter), new Room(quarter));
+  /** The capacity for large reads of one more connection of the caller. */
+  synchronized ReadCapacity readCapacity(Share caller) {
+    if (caller.readCapacity == null) {
+      caller.readCapacity =
+          ReadCapacity.of(() -> Math.min(left(caller, Pool.HEAP), left(caller, Pool.BUFFERS)) / 4);
     }
-    List<Room> rooms = caller.rooms;
-    return new Rooms(rooms.get(0).newLane(), rooms.get(1).newLane(), rooms.get(2).newLane());
+    return caller.readCapacity.newConnection();
   }
 
   /** What the other callers leave of the pool. */

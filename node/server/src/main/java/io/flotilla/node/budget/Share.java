@@ -4,7 +4,6 @@ import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
@@ -44,8 +43,8 @@ final class Share {
   final Map<Object, Share> children = new LinkedHashMap<>();
   final long[] held = new long[Pool.values().length];
 
-  /** A caller's {@link Rooms}, once it has an account. */
-  List<Room> rooms = List.of();
+  /** Set for a caller, once it has an account. */
+  @Nullable ReadCapacity readCapacity;
 
   /** The part of {@link #held} that belongs to connections from other nodes. */
   final long[] heldByNodes = new long[Pool.values().length];

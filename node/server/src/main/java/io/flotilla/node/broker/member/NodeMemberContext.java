@@ -2,7 +2,7 @@ package io.flotilla.node.broker.member;
 
 import io.flotilla.node.broker.group.OffsetRouting;
 import io.flotilla.node.broker.read.EventSource;
-import io.flotilla.node.broker.read.RelayRoom;
+import io.flotilla.node.broker.read.RelayPermits;
 import io.flotilla.node.broker.read.TopicReader;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
@@ -31,7 +31,7 @@ record NodeMemberContext(
     RequestContext context,
     Executor serial,
     Runnable pump,
-    RelayRoom room)
+    RelayPermits relayPermits)
     implements MemberContext {
 
   private static final Duration ASKING_MAX = Duration.ofSeconds(10);
@@ -43,7 +43,7 @@ record NodeMemberContext(
       Executor serial,
       Runnable pump) {
 
-    this(node, session, context, serial, pump, new RelayRoom(context.account(), serial));
+    this(node, session, context, serial, pump, new RelayPermits(context.account(), serial));
   }
 
   @Override
@@ -111,7 +111,7 @@ record NodeMemberContext(
   @Override
   public EventSource read(
       HeldPartition partition, int partitions, Consumer<FlotillaException> onEnd) {
-    room.expect(partitions);
+    relayPermits.expect(partitions);
     TopicReader reader =
         new TopicReader(
             node.router(),
@@ -119,7 +119,7 @@ record NodeMemberContext(
             context,
             node.limits(),
             Math.min(HeldPartitions.readAheadBytes(partitions), TopicReader.READ_BYTES),
-            room,
+            relayPermits,
             serial,
             pump,
             why -> onEnd.accept(StatusMapper.rejection(why)));

@@ -95,9 +95,9 @@ final class BatchReader {
         }
         try {
           openNext(skipped);
-        } catch (FlotillaException noRoom) {
+        } catch (FlotillaException noMemory) {
           if (taken.isEmpty() && skipped.isEmpty()) {
-            throw noRoom; // Nothing is lost, so the caller may try again.
+            throw noMemory; // Nothing is lost, so the caller may try again.
           }
           break;
         }
@@ -182,7 +182,7 @@ final class BatchReader {
 
   private void openNext(List<Skipped> skipped) {
     eventBytes = Math.min(inflatedBytes(stored.element()), limits.uncompressedBytesMax());
-    // What the leader compressed gets no larger than it was sent. Like that, it needs no room.
+    // What the leader compressed gets no larger than it was sent. Like that, it is not reserved.
     if (eventBytes > 0 && !stored.element().getBatch().getCompressedByLeader()) {
       reserve.accept(eventBytes);
     }

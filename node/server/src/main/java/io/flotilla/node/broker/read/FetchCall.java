@@ -81,7 +81,7 @@ record FetchCall(
         .thenCompose(
             ready ->
                 new UnaryTurn<>(
-                        context.account().rooms().served(),
+                        context.account().readCapacity().served(),
                         context.account(),
                         () -> CompletableFuture.completedFuture(read(local, request)),
                         read -> bytes(read, request),
@@ -93,7 +93,7 @@ record FetchCall(
     FetchRequest forwarded = request.toBuilder().setTopicId(id.topicId()).build();
     var stub = ConsumerServiceGrpc.newFutureStub(router.channels().to(node, context.payer()));
     return new UnaryTurn<>(
-            context.account().rooms().relayed(),
+            context.account().readCapacity().relayed(),
             context.account(),
             () -> PeerCalls.future(context.toPeer(stub).fetch(forwarded)),
             FetchResponse::getSerializedSize,

@@ -5,7 +5,7 @@ import com.google.common.collect.HashBiMap;
 import io.flotilla.node.broker.request.CallAccount;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
-import io.flotilla.node.budget.Room;
+import io.flotilla.node.budget.ReadCapacity;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -32,16 +32,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Forwards the fetches whose partitions are on another node, through a separate FetchStream. Grants
  * that node a fixed credit, which is renewed as responses are passed on. The credit and the {@link
- * RelayRoom} bound the batches buffered here. Other responses need no credit, so those of a removed
- * fetch are dropped at once. Confined to the stream's serial executor, to which gRPC's callbacks
- * submit their work.
+ * RelayPermits} bound the batches buffered here. Other responses need no credit, so those of a
+ * removed fetch are dropped at once. Confined to the stream's serial executor, to which gRPC's
+ * callbacks submit their work.
  */
 final class FetchRelay implements FetchSource {
 
   private final Executor serial;
   private final CallAccount charged;
-  private final RelayRoom room;
-  private final Turn turn;
+  private final RelayPermits relayPermits;
+  private final ReaderPermit readerPermit;
   private final int nodeId;
   private final Runnable signal;
 
@@ -51,11 +51,11 @@ final class FetchRelay implements FetchSource {
   private final Deque<FetchStreamResponse> held = new ArrayDeque<>();
 
   /** By the reader's fetch id. A fetch's announcement takes effect after its earlier responses. */
-  private final Map<Integer, Room.Ticket> tickets = new HashMap<>();
+  private final Map<Integer, ReadCapacity.Permit> permits = new HashMap<>();
 
   private @Nullable ClientCallStreamObserver<FetchStreamRequest> call;
   private @Nullable FlotillaException broken;
-  private Room.@Nullable Ticket ahead;
+  private ReadCapacity.@Nullable Permit ahead;
   private int lastRemoteId;
   private boolean over;
 
@@ -65,12 +65,12 @@ final class FetchRelay implements FetchSource {
   FetchRelay(
       int nodeId,
       CallAccount charged,
-      RelayRoom room,
-      Turn turn,
+      RelayPermits relayPermits,
+      ReaderPermit readerPermit,
       Executor serial,
       Runnable signal) {
-    this.turn = turn;
-    this.room = room;
+    this.readerPermit = readerPermit;
+    this.relayPermits = relayPermits;
     this.charged = charged;
     this.nodeId = nodeId;
     this.serial = serial;
@@ -83,8 +83,8 @@ final class FetchRelay implements FetchSource {
 
   /** If the caller has too many relays, this one gets less, and announces more. */
   void open(Channel channel, int creditBytes, int excessBytesMax) {
-    ahead = charged.rooms().ahead().tryAdmit((long) creditBytes + excessBytesMax);
-    int most = ahead == null ? Turn.FREE_BYTES_MAX / 2 : Integer.MAX_VALUE;
+    ahead = charged.readCapacity().ahead().tryAcquire((long) creditBytes + excessBytesMax);
+    int most = ahead == null ? ReaderPermit.FREE_BYTES_MAX / 2 : Integer.MAX_VALUE;
     var unused =
         RequestContext.direct(ConsumerServiceGrpc.newStub(channel)).fetchStream(new Responses());
     send(
@@ -113,13 +113,14 @@ final class FetchRelay implements FetchSource {
   @Override
   public @Nullable FetchStreamResponse next(int bytesMax) {
     for (FetchStreamResponse response; (response = held.peek()) != null; ) {
-      if (response.getAnnouncedBytes() == 0 && !turn.take(turn.bytes(response.getBatchesList()))) {
+      if (response.getAnnouncedBytes() == 0
+          && !readerPermit.take(readerPermit.bytes(response.getBatchesList()))) {
         return null;
       }
       held.remove();
       int fetchId = response.getFetchId();
       release(response);
-      closeTicket(fetchId);
+      closePermit(fetchId);
       if (response.getAnnouncedBytes() == 0) {
         if (response.hasFailure()) {
           fetchIds.remove(fetchId);
@@ -131,8 +132,10 @@ final class FetchRelay implements FetchSource {
               .addAdmit(Objects.requireNonNull(fetchIds.get(fetchId)))
               .build();
       var fetch =
-          new RelayRoom.Announcer(() -> mayHaveMore() && !turn.waits(), () -> giveUp(fetchId));
-      tickets.put(fetchId, room.announce(response.getAnnouncedBytes(), () -> send(admit), fetch));
+          new RelayPermits.Announcer(
+              () -> mayHaveMore() && !readerPermit.waits(), () -> giveUp(fetchId));
+      permits.put(
+          fetchId, relayPermits.announce(response.getAnnouncedBytes(), () -> send(admit), fetch));
     }
     FlotillaException why = broken;
     if (why != null) {
@@ -157,10 +160,10 @@ final class FetchRelay implements FetchSource {
     signal.run();
   }
 
-  private void closeTicket(int fetchId) {
-    Room.Ticket ticket = tickets.remove(fetchId);
-    if (ticket != null) {
-      room.close(ticket);
+  private void closePermit(int fetchId) {
+    ReadCapacity.Permit permit = permits.remove(fetchId);
+    if (permit != null) {
+      relayPermits.close(permit);
     }
   }
 
@@ -200,7 +203,7 @@ final class FetchRelay implements FetchSource {
     }
     held.stream().filter(response -> response.getFetchId() == fetchId).forEach(this::release);
     held.removeIf(response -> response.getFetchId() == fetchId);
-    closeTicket(fetchId);
+    closePermit(fetchId);
   }
 
   @Override
@@ -212,8 +215,8 @@ final class FetchRelay implements FetchSource {
       over = true;
       open.cancel("the reader is gone", null);
     }
-    tickets.values().forEach(room::close);
-    tickets.clear();
+    permits.values().forEach(relayPermits::close);
+    permits.clear();
     if (ahead != null) {
       ahead.close();
     }

@@ -55,7 +55,6 @@ final class FetchStreamCall extends StreamCall<FetchStreamResponse>
   private final GrpcConfig config;
   private final int fetchesMax;
   private final Fetches fetches;
-  private final Turn turn;
   private Alarm silence = () -> {};
   private long credit;
   private boolean requestReceived;
@@ -77,11 +76,17 @@ final class FetchStreamCall extends StreamCall<FetchStreamResponse>
         context.direct()
             ? Math.max(FETCHES_MAX, MetadataLimits.PARTITIONS_PER_TOPIC_MAX)
             : FETCHES_MAX;
-    this.turn = new Turn(charged.rooms().served(), charged, serial, this::pump, null);
-    RelayRoom room = new RelayRoom(charged, serial);
+    RelayPermits relayPermits = new RelayPermits(charged, serial);
     this.fetches =
         new Fetches(
-            router, context, Fetches.READ_BYTES, room, turn, serial, this::pump, this::failed);
+            router,
+            context,
+            Fetches.READ_BYTES,
+            relayPermits,
+            null,
+            serial,
+            this::pump,
+            this::failed);
   }
 
   RequestStream<FetchStreamRequest> begin() {
@@ -230,8 +235,8 @@ final class FetchStreamCall extends StreamCall<FetchStreamResponse>
   }
 
   private void rest() {
-    if (writer.ready() && !turn.waits()) {
-      turn.end();
+    if (writer.ready()) {
+      fetches.sent();
     }
     if (fetches.mayHaveMore() && maySend()) {
       serial.execute(this::pump);
@@ -267,7 +272,6 @@ final class FetchStreamCall extends StreamCall<FetchStreamResponse>
   protected void cleanUp() {
     silence.cancel();
     unregister();
-    fetches.close();
-    turn.endWithCall();
+    fetches.closeWithCall();
   }
 }

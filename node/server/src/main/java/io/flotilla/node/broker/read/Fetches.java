@@ -70,14 +70,16 @@ final class Fetches {
   private final Map<Integer, FetchRelay> relays = new HashMap<>();
   private final List<FetchSource> sources = new ArrayList<>();
   private final CallAccount charged;
-  private final RelayRoom room;
-  private final Turn turn;
+  private final RelayPermits relayPermits;
+  private final ReaderPermit permit;
   private int excessBytesMax = Integer.MAX_VALUE;
   private long chargedBytes;
   private int index;
 
   /**
-   * @param bufferBytes bytes of batches that each other node may send ahead, if the room allows it
+   * @param bufferBytes bytes of batches that each other node may send ahead, if the capacity allows
+   *     it
+   * @param drop frees the batches of a reader that decodes them; null if they are sent as they are
    * @param pump run on the serial executor when there may be more
    * @param failed called with the fetch that ended and the reason
    */
@@ -85,8 +87,8 @@ final class Fetches {
       Router router,
       RequestContext context,
       int bufferBytes,
-      RelayRoom room,
-      Turn turn,
+      RelayPermits relayPermits,
+      @Nullable Runnable drop,
       Executor serial,
       Runnable pump,
       BiConsumer<Integer, FlotillaException> failed) {
@@ -94,8 +96,8 @@ final class Fetches {
     this.context = context;
     this.bufferBytes = bufferBytes;
     this.charged = context.account();
-    this.room = room;
-    this.turn = turn;
+    this.relayPermits = relayPermits;
+    this.permit = new ReaderPermit(charged.readCapacity().served(), charged, serial, pump, drop);
     this.serial = serial;
     this.pump = pump;
     this.failed = failed;
@@ -159,17 +161,17 @@ final class Fetches {
 
   /**
    * The next response of the next source that has one. Null if none has; pump then runs later. Call
-   * it only when the earlier batches have left, since it ends their turn.
+   * it only when the earlier batches have left, since it releases their permit.
    */
   @Nullable FetchStreamResponse next(int wantedBytes) {
     charge();
     if (charged.isDisconnected()) { // What it would read could not be charged any more.
       return null;
     }
-    if (turn.waits()) {
+    if (permit.waits()) {
       return null;
     }
-    turn.endIfUsed();
+    permit.releaseIfUsed();
     boolean small = wantedBytes > SMALL_READ_BYTES && charged.holdsMost(Pool.BUFFERS);
     int bytesMax = small ? SMALL_READ_BYTES : wantedBytes;
     for (int i = sources.size(); i > 0 && !sources.isEmpty(); i--) {
@@ -186,7 +188,7 @@ final class Fetches {
           }
           return response;
         }
-        if (turn.waits()) {
+        if (permit.waits()) {
           index--; // This source goes first when the wait is over.
           return null;
         }
@@ -194,17 +196,32 @@ final class Fetches {
         lost(source, why);
       }
     }
-    turn.end();
+    permit.release();
     return null;
   }
 
   boolean mayHaveMore() {
     return !charged.isDisconnected()
-        && !turn.waits()
+        && !permit.waits()
         && sources.stream().anyMatch(FetchSource::mayHaveMore);
   }
 
+  /** Releases the permit of the batches that have left, unless the reader waits for a new one. */
+  void sent() {
+    if (!permit.waits()) {
+      permit.release();
+    }
+  }
+
+  /** Ends all fetches, and releases the permit. */
   void close() {
+    permit.release();
+    closeWithCall();
+  }
+
+  /** Like {@link #close}, but the permit lasts until the call's last response has left. */
+  void closeWithCall() {
+    permit.releaseWithCall();
     sources.forEach(FetchSource::close);
     sources.clear();
     fetches.clear();
@@ -237,7 +254,7 @@ final class Fetches {
                             fetch.format,
                             context,
                             excessBytesMax,
-                            turn,
+                            permit,
                             serial,
                             pump);
                     sources.add(source);
@@ -263,8 +280,8 @@ final class Fetches {
     if (known != null) {
       return known;
     }
-    FetchRelay relay = new FetchRelay(nodeId, charged, room, turn, serial, pump);
-    int share = room.shareBytes(router.image().nodes().size());
+    FetchRelay relay = new FetchRelay(nodeId, charged, relayPermits, permit, serial, pump);
+    int share = relayPermits.shareBytes(router.image().nodes().size());
     relay.open(router.channels().to(nodeId, context.payer()), Math.min(bufferBytes, share), share);
     relays.put(nodeId, relay);
     sources.add(relay);

@@ -31,7 +31,7 @@ final class LocalFetch implements FetchSource {
   private final ReadFormat format;
   private final RequestContext context;
   private final int excessBytesMax;
-  private final Turn turn;
+  private final ReaderPermit permit;
   private long position;
   private int announcedBytes;
   private boolean awaitsAdmission;
@@ -52,13 +52,13 @@ final class LocalFetch implements FetchSource {
       ReadFormat format,
       RequestContext context,
       int excessBytesMax,
-      Turn turn,
+      ReaderPermit permit,
       Executor serial,
       Runnable pump) {
     this.excessBytesMax = excessBytesMax;
     this.format = format;
     this.context = context;
-    this.turn = turn;
+    this.permit = permit;
     this.fetchId = fetchId;
     this.partition = partition;
     this.delivery = new Delivery(partition.traffic());
@@ -92,7 +92,7 @@ final class LocalFetch implements FetchSource {
           .setAnnouncedBytes(announcedBytes)
           .build();
     }
-    List<StoredBatch> batches = turn.takeSome(read.batches());
+    List<StoredBatch> batches = permit.takeSome(read.batches());
     if (batches == null) {
       return null;
     }

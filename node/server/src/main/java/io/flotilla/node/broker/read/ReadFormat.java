@@ -53,10 +53,10 @@ enum ReadFormat {
       if (!lists.isEmpty() && plainBytes > left) {
         break;
       }
-      int room = (int) (lists.isEmpty() ? Math.max(left, Fetches.READ_BYTES) : left);
+      int capacity = (int) (lists.isEmpty() ? Math.max(left, Fetches.READ_BYTES) : left);
       List<StoredBatch> pieces =
           isKafka(stored)
-              ? heap.during(plainBytes, () -> pieces(stored, from, room))
+              ? heap.during(plainBytes, () -> pieces(stored, from, capacity))
               : List.of(stored);
       lists.addAll(pieces);
       left -= isKafka(stored) ? FetchRelay.bytes(pieces) : plainBytes;

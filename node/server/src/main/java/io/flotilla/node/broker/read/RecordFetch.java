@@ -52,7 +52,7 @@ final class RecordFetch {
   private final List<RecordPart> parts;
   private final AtomicBoolean woken = new AtomicBoolean();
 
-  /** Whoever is first, this node or the others, may get all the room. So neither always is. */
+  /** Whoever is first, this node or the others, may fill the response. So neither always is. */
   private final boolean localFirst = ThreadLocalRandom.current().nextBoolean();
 
   private @Nullable RecordRelay relay;

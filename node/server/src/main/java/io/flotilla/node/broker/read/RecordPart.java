@@ -119,7 +119,7 @@ final class RecordPart {
       }
       highWatermark = from.highWatermark();
       logStartOffset = from.logStartOffset();
-      if (space.left() > 0 && (room() > 0 || space.takesAny())) {
+      if (space.left() > 0 && (capacity() > 0 || space.takesAny())) {
         read(from);
       }
     } catch (NotLoaded e) {
@@ -132,7 +132,7 @@ final class RecordPart {
   private void read(Partition from) {
     boolean all;
     do { // A compacted batch may have no event at or after the position.
-      all = take(from.read(position, room(), context.user()));
+      all = take(from.read(position, capacity(), context.user()));
     } while (all && bytes == 0 && isBehind());
     if (all && isBehind() && topic != null && topic.compacts()) {
       ReadResult rest =
@@ -150,7 +150,7 @@ final class RecordPart {
     }
   }
 
-  private int room() {
+  private int capacity() {
     return Math.min(space.left(), Math.max(0, wanted.bytesMax()) - bytes);
   }
 
@@ -172,13 +172,13 @@ final class RecordPart {
   private boolean take(StoredBatch stored) {
     EventBatch batch = stored.getBatch();
     boolean any = space.takesAny();
-    int room = any ? space.left() : room();
+    int capacity = any ? space.left() : capacity();
     boolean mayBeCut = bytes == 0 && !KafkaBatch.isIn(batch);
     KafkaOutput output =
-        any || (mayBeCut && room > 0) || KafkaOutput.expectedBytes(batch) <= room
-            ? convert(stored, room)
+        any || (mayBeCut && capacity > 0) || KafkaOutput.expectedBytes(batch) <= capacity
+            ? convert(stored, capacity)
             : null;
-    if (output == null || (output.bytes() > room && !any)) {
+    if (output == null || (output.bytes() > capacity && !any)) {
       space.discard(output == null ? batch.getPayload().size() : batch.getUncompressedBytes());
       return false;
     }
@@ -198,13 +198,13 @@ final class RecordPart {
     return true;
   }
 
-  private KafkaOutput convert(StoredBatch stored, int room) {
+  private KafkaOutput convert(StoredBatch stored, int capacity) {
     EventBatch batch = stored.getBatch();
     boolean opens = !KafkaBatch.isIn(batch) || batch.getCompressedByLeader() || !request.zstd();
     try {
       return context.during(
           opens ? batch.getUncompressedBytes() : 0,
-          () -> KafkaOutput.of(stored, position, room, request.zstd(), limits));
+          () -> KafkaOutput.of(stored, position, capacity, request.zstd(), limits));
     } catch (BadBatchException e) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_CORRUPT_BATCH, String.valueOf(e.getMessage()));

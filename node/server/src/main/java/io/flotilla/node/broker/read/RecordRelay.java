@@ -1,6 +1,5 @@
 package io.flotilla.node.broker.read;
 
-import io.flotilla.node.broker.request.CallAccount;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.core.metadata.TopicInfo;
@@ -28,7 +27,6 @@ final class RecordRelay {
   private final Map<Integer, RecordPart> open = new HashMap<>();
 
   private final RecordSpace space;
-  private final Turn turn;
   private final Fetches fetches;
 
   /**
@@ -36,15 +34,14 @@ final class RecordRelay {
    */
   RecordRelay(
       Router router, RequestContext context, RecordSpace space, Executor serial, Runnable pump) {
-    CallAccount charged = context.account();
     this.space = space;
-    this.turn = new Turn(charged.rooms().served(), charged, serial, pump, null);
-    RelayRoom room = new RelayRoom(charged, serial);
+    RelayPermits relayPermits = new RelayPermits(context.account(), serial);
     this.fetches =
-        new Fetches(router, context, Fetches.READ_BYTES, room, turn, serial, pump, this::failed);
+        new Fetches(
+            router, context, Fetches.READ_BYTES, relayPermits, null, serial, pump, this::failed);
   }
 
-  /** Adds the parts in a random order, since the first one may get all the room. */
+  /** Adds the parts in a random order, since the first one may fill the response. */
   void start(List<RecordPart> parts) {
     List<RecordPart> shuffled = new ArrayList<>(parts);
     Collections.shuffle(shuffled);
@@ -106,7 +103,6 @@ final class RecordRelay {
   }
 
   void close() {
-    fetches.close();
-    turn.endWithCall();
+    fetches.closeWithCall();
   }
 }

@@ -76,7 +76,7 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
             context,
             limits,
             READ_BYTES,
-            new RelayRoom(charged, serial),
+            new RelayPermits(charged, serial),
             serial,
             this::pump,
             this::fail);

@@ -44,10 +44,10 @@ public final class TopicReader implements EventSource {
   private static final int FAILURES_MAX = 50;
   private static final Duration CHECK_MAX = Duration.ofSeconds(2);
   private static final Backoff RETRY = new Backoff(50, 300);
-  private static final long ROOM_PAUSE_MS = 200;
+  private static final long MEMORY_PAUSE_MS = 200;
 
   /** About 30 s. Readers that wait hold batches, so they could wait for each other for ever. */
-  private static final int ROOM_PAUSES_MAX = 150;
+  private static final int MEMORY_PAUSES_MAX = 150;
 
   private static final EventChunk NOTHING = new EventChunk(List.of(), List.of());
 
@@ -59,7 +59,6 @@ public final class TopicReader implements EventSource {
   private final Runnable pump;
   private final Consumer<Throwable> fail;
   private final Fetches fetches;
-  private final Turn turn;
   private final CallAccount charged;
   private final Router router;
 
@@ -95,7 +94,7 @@ public final class TopicReader implements EventSource {
       RequestContext context,
       BatchLimits limits,
       int readBytes,
-      RelayRoom room,
+      RelayPermits relayPermits,
       Executor serial,
       Runnable pump,
       Consumer<Throwable> fail) {
@@ -108,8 +107,9 @@ public final class TopicReader implements EventSource {
     this.router = router;
     this.serial = serial;
     this.pump = pump;
-    this.turn = new Turn(charged.rooms().served(), charged, serial, pump, this::drop);
-    this.fetches = new Fetches(router, context, readBytes, room, turn, serial, pump, this::failed);
+    this.fetches =
+        new Fetches(
+            router, context, readBytes, relayPermits, this::drop, serial, pump, this::failed);
   }
 
   /** Sets the history of a partition's position. Fetches that start from now on require it. */
@@ -170,7 +170,7 @@ public final class TopicReader implements EventSource {
       EventChunk chunk;
       try {
         chunk = batches == null ? NOTHING : batches.next(bytesMax, eventsMax);
-      } catch (FlotillaException noRoom) {
+      } catch (FlotillaException noMemory) {
         pause();
         break;
       }
@@ -196,15 +196,15 @@ public final class TopicReader implements EventSource {
   private void pause() {
     paused = true;
     CallThreads.after(
-        ROOM_PAUSE_MS,
+        MEMORY_PAUSE_MS,
         serial,
         () -> {
           paused = false;
-          if (batches != null && ++pauses > ROOM_PAUSES_MAX) {
+          if (batches != null && ++pauses > MEMORY_PAUSES_MAX) {
             throw FlotillaException.throttled(
                 "this node has had no memory to decompress the next batch for 30 s;"
                     + " open fewer streams, or acknowledge events sooner",
-                Duration.ofMillis(ROOM_PAUSE_MS));
+                Duration.ofMillis(MEMORY_PAUSE_MS));
           }
           pump.run(); // Also if closed: a member's other partitions may have waited for this one.
         });
@@ -245,14 +245,14 @@ public final class TopicReader implements EventSource {
 
   @Override
   public void close() {
+    fetches.close();
     free();
-    turn.end();
   }
 
-  /** Like {@link #close}, but the turn lasts until the call's last events have left. */
+  /** Like {@link #close}, but the permit lasts until the call's last events have left. */
   void closeWithCall() {
+    fetches.closeWithCall();
     free();
-    turn.endWithCall();
   }
 
   /** Frees the batches for another reader. Their remaining events are read again. */
@@ -270,7 +270,6 @@ public final class TopicReader implements EventSource {
   }
 
   private void free() {
-    fetches.close();
     positions.clear();
     batches = null;
     charge();

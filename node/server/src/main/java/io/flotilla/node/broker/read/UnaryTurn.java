@@ -2,7 +2,7 @@ package io.flotilla.node.broker.read;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import io.flotilla.node.broker.request.CallAccount;
-import io.flotilla.node.budget.Room;
+import io.flotilla.node.budget.ReadCapacity;
 import io.flotilla.proto.v1.FetchResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -11,8 +11,8 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /**
- * The {@link Turn} of a unary Fetch. A large result that must wait is discarded, and read again
- * when the turn has come. Confined to its own serial executor.
+ * The {@link ReaderPermit} of a unary Fetch. A large result that must wait is discarded, and read
+ * again when the permit has come. Confined to its own serial executor.
  *
  * @param <T> the result of a read
  */
@@ -24,10 +24,10 @@ final class UnaryTurn<T> {
   private final Function<T, FetchResponse> respond;
   private final CallAccount charged;
   private final Executor serial;
-  private final Turn turn;
+  private final ReaderPermit permit;
 
   UnaryTurn(
-      Room.Lane room,
+      ReadCapacity.Limit limit,
       CallAccount charged,
       Supplier<CompletableFuture<T>> read,
       ToLongFunction<T> bytes,
@@ -37,7 +37,7 @@ final class UnaryTurn<T> {
     this.respond = respond;
     this.charged = charged;
     this.serial = MoreExecutors.newSequentialExecutor(charged);
-    this.turn = new Turn(room, charged, serial, this::attempt, null);
+    this.permit = new ReaderPermit(limit, charged, serial, this::attempt, null);
   }
 
   CompletableFuture<FetchResponse> run() {
@@ -53,7 +53,7 @@ final class UnaryTurn<T> {
             .thenAcceptAsync(this::take, next)
             .exceptionallyAsync(
                 thrown -> {
-                  turn.end();
+                  permit.release();
                   response.completeExceptionally(thrown);
                   return null;
                 },
@@ -61,8 +61,8 @@ final class UnaryTurn<T> {
   }
 
   private void take(T result) {
-    boolean taken = turn.take(bytes.applyAsLong(result));
-    turn.endWithCall();
+    boolean taken = permit.take(bytes.applyAsLong(result));
+    permit.releaseWithCall();
     if (taken) {
       response.complete(respond.apply(result));
     } else { // The call stays charged until it has a result, even if it is cancelled.

@@ -1,7 +1,7 @@
 package io.flotilla.node.broker.request;
 
 import io.flotilla.node.budget.Pool;
-import io.flotilla.node.budget.Rooms;
+import io.flotilla.node.budget.ReadCapacity;
 import io.flotilla.node.model.FlotillaException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -35,8 +35,8 @@ public interface CallAccount extends Executor {
     add(-bytes);
   }
 
-  /** Where the caller's large reads take turns. */
-  Rooms rooms();
+  /** Limits the caller's large reads. */
+  ReadCapacity readCapacity();
 
   /** Whether the caller holds over half of the pool. The call should then take less at a time. */
   boolean holdsMost(Pool pool);

@@ -3,7 +3,7 @@ package io.flotilla.node.broker.request;
 import io.flotilla.node.budget.Account;
 import io.flotilla.node.budget.Holding;
 import io.flotilla.node.budget.Pool;
-import io.flotilla.node.budget.Rooms;
+import io.flotilla.node.budget.ReadCapacity;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -34,8 +34,8 @@ public abstract class HeldCall implements CallAccount {
   }
 
   @Override
-  public Rooms rooms() {
-    return account().rooms();
+  public ReadCapacity readCapacity() {
+    return account().readCapacity();
   }
 
   @Override

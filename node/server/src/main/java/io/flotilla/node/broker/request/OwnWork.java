@@ -1,7 +1,7 @@
 package io.flotilla.node.broker.request;
 
 import io.flotilla.node.budget.Pool;
-import io.flotilla.node.budget.Rooms;
+import io.flotilla.node.budget.ReadCapacity;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -20,8 +20,8 @@ record OwnWork(Executor threads) implements CallAccount {
   public void add(long bytes) {}
 
   @Override
-  public Rooms rooms() {
-    return Rooms.unlimited();
+  public ReadCapacity readCapacity() {
+    return ReadCapacity.of(() -> Long.MAX_VALUE);
   }
 
   @Override

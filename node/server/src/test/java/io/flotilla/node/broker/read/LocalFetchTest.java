@@ -17,7 +17,8 @@ class LocalFetchTest extends PartitionSetFixture {
     publishMetadata(topic(true));
     ListedOffset start = ListedOffset.newBuilder().setOffset(5).setHistory(77).build();
     var charged = RequestContext.ofNode(Duration.ZERO, Runnable::run).account();
-    var turn = new Turn(charged.rooms().served(), charged, Runnable::run, () -> {}, null);
+    var permit =
+        new ReaderPermit(charged.readCapacity().served(), charged, Runnable::run, () -> {}, null);
     var fetch =
         new LocalFetch(
             1,
@@ -26,7 +27,7 @@ class LocalFetchTest extends PartitionSetFixture {
             ReadFormat.EVENT_LISTS,
             RequestContext.ofNode(Duration.ZERO, Runnable::run),
             Integer.MAX_VALUE,
-            turn,
+            permit,
             Runnable::run,
             () -> {});
 

@@ -2,7 +2,7 @@ package io.flotilla.node.broker.read;
 
 import io.flotilla.node.broker.request.CallAccount;
 import io.flotilla.node.broker.stream.CallThreads;
-import io.flotilla.node.budget.Room;
+import io.flotilla.node.budget.ReadCapacity;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,10 +12,10 @@ import java.util.function.BooleanSupplier;
 /**
  * Bounds the batches that other nodes send for one stream, however many relays it has. Each relay
  * gets a share that needs no permission. A larger response is announced, and admitted when the
- * caller has room. A stream that does not take its responses loses their room to those that wait.
- * Confined to the stream's serial executor.
+ * caller has a permit for it. A stream that does not take its responses loses their permits to
+ * those that wait. Confined to the stream's serial executor.
  */
-public final class RelayRoom {
+public final class RelayPermits {
 
   /** The sum of the shares. */
   private static final int SHARED_BYTES = 4 << 20;
@@ -23,20 +23,20 @@ public final class RelayRoom {
   /**
    * The fetch that has announced a response.
    *
-   * @param stalled whether it waits for the stream's client, and not for a node or a turn
-   * @param giveUp frees the response, and closes its ticket
+   * @param stalled whether it waits for the stream's client, and not for a node or a permit
+   * @param giveUp frees the response, and closes its permit
    */
   record Announcer(BooleanSupplier stalled, Runnable giveUp) {}
 
-  private final Room.Lane large;
+  private final ReadCapacity.Limit limit;
   private final Executor serial;
-  private final Map<Room.Ticket, Announcer> announced = new HashMap<>();
+  private final Map<ReadCapacity.Permit, Announcer> announced = new HashMap<>();
   private int relays;
   private boolean watched;
   private boolean moved;
 
-  public RelayRoom(CallAccount charged, Executor serial) {
-    this.large = charged.rooms().relayed();
+  public RelayPermits(CallAccount charged, Executor serial) {
+    this.limit = charged.readCapacity().relayed();
     this.serial = serial;
   }
 
@@ -50,11 +50,11 @@ public final class RelayRoom {
     return Math.min(Fetches.READ_BYTES, SHARED_BYTES / Math.max(1, Math.max(relays, nodes)));
   }
 
-  /** Runs admit on the serial executor when the response has room. */
-  Room.Ticket announce(int bytes, Runnable admit, Announcer fetch) {
-    Room.Ticket ticket = large.announce(bytes, () -> serial.execute(() -> admitted(admit)));
-    announced.put(ticket, fetch);
-    return ticket;
+  /** Runs admit on the serial executor when the response has its permit. */
+  ReadCapacity.Permit announce(int bytes, Runnable admit, Announcer fetch) {
+    ReadCapacity.Permit permit = limit.request(bytes, () -> serial.execute(() -> admitted(admit)));
+    announced.put(permit, fetch);
+    return permit;
   }
 
   private void admitted(Runnable admit) {
@@ -62,9 +62,9 @@ public final class RelayRoom {
     watch();
   }
 
-  void close(Room.Ticket ticket) {
-    announced.remove(ticket);
-    ticket.close();
+  void close(ReadCapacity.Permit permit) {
+    announced.remove(permit);
+    permit.close();
     moved = true;
   }
 
@@ -72,18 +72,18 @@ public final class RelayRoom {
     if (!watched) {
       watched = true;
       moved = false;
-      CallThreads.after(Turn.SEND_MS_MAX / 2, serial, this::check);
+      CallThreads.after(ReaderPermit.SEND_MS_MAX / 2, serial, this::check);
     }
   }
 
-  /** Also gives up the tickets that wait. Otherwise each of them would delay the others again. */
+  /** Also gives up the permits that wait. Otherwise each of them would delay the others again. */
   private void check() {
     watched = false;
     if (!moved
-        && large.othersWait(announced.keySet())
+        && limit.othersWait(announced.keySet())
         && announced.entrySet().stream()
             .anyMatch(
-                each -> each.getKey().isAdmitted() && each.getValue().stalled.getAsBoolean())) {
+                each -> each.getKey().isGranted() && each.getValue().stalled.getAsBoolean())) {
       List.copyOf(announced.values()).forEach(fetch -> fetch.giveUp.run());
     }
     if (!announced.isEmpty()) {

@@ -3,7 +3,7 @@ package io.flotilla.node.broker.read;
 import io.flotilla.node.broker.request.CallAccount;
 import io.flotilla.node.broker.stream.CallThreads;
 import io.flotilla.node.budget.Pool;
-import io.flotilla.node.budget.Room;
+import io.flotilla.node.budget.ReadCapacity;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
 import java.util.Set;
@@ -12,17 +12,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a reader's large batches take turns with those of the caller's other readers. All at once,
- * they could overflow a pool. The connection would then be closed before one of them has arrived,
- * again and again. A reader that waits holds no batch, and reads it again. While others wait, each
- * turn ends in a bounded time. Confined to the reader's serial executor.
+ * Holds one reader's permit of the {@link ReadCapacity}. A reader that waits for it keeps no batch,
+ * and reads it again. A stalled reader would block the others, so while they wait, it loses its
+ * permit after a bounded time. Confined to the reader's serial executor.
  */
-final class Turn {
+final class ReaderPermit {
 
-  /** A read up to this size needs no turn. */
+  /** A read up to this size needs no permit. */
   static final int FREE_BYTES_MAX = 64 << 10;
 
-  /** A turn is checked this often. A reader that can drop its batches has only this long. */
+  /** A permit is checked this often. A reader that can drop its batches has only this long. */
   private static final long CHECK_MS = 1_000;
 
   /** The time for batches that cannot be taken back from the transport. */
@@ -31,35 +30,35 @@ final class Turn {
   /** The time while the caller's unsent responses fill half of the buffers. */
   private static final long FULL_MS_MAX = 30_000;
 
-  private final Room.Lane room;
+  private final ReadCapacity.Limit limit;
   private final CallAccount charged;
   private final Executor serial;
   private final Runnable pump;
   private final @Nullable Runnable drop;
-  private Room.@Nullable Ticket ticket;
+  private ReadCapacity.@Nullable Permit permit;
   private long beganNanos;
   private boolean waits;
   private boolean used;
   private boolean watched;
 
   /**
-   * @param pump run on the serial executor when the turn has come
+   * @param pump run on the serial executor when the permit is granted
    * @param drop frees the batches of a reader that decodes them; null if they are sent as they are
    */
-  Turn(
-      Room.Lane room,
+  ReaderPermit(
+      ReadCapacity.Limit limit,
       CallAccount charged,
       Executor serial,
       Runnable pump,
       @Nullable Runnable drop) {
-    this.room = room;
+    this.limit = limit;
     this.charged = charged;
     this.serial = serial;
     this.pump = pump;
     this.drop = drop;
   }
 
-  /** The memory that these batches take during the turn. */
+  /** The memory that these batches take while the reader has them. */
   long bytes(List<StoredBatch> batches) {
     long decoded = 0;
     for (int i = 0; drop != null && i < batches.size(); i++) {
@@ -69,7 +68,7 @@ final class Turn {
   }
 
   /**
-   * The batches that may be used now: all, or the first few that need no turn. Null if it waits.
+   * The batches that may be used now: all, or the first few that need no permit. Null if it waits.
    */
   @Nullable List<StoredBatch> takeSome(List<StoredBatch> batches) {
     long all = bytes(batches);
@@ -90,27 +89,27 @@ final class Turn {
   boolean take(long bytes) {
     if (!tryTake(bytes)) {
       waits = true;
-      ticket = room.announce(bytes, () -> serial.execute(this::admitted));
+      permit = limit.request(bytes, () -> serial.execute(this::granted));
     }
     return !waits;
   }
 
   private boolean tryTake(long bytes) {
     // A read that has waited is repeated, and may have grown.
-    if (bytes > (ticket == null ? FREE_BYTES_MAX : ticket.bytes() + Fetches.READ_BYTES)) {
-      end();
-      ticket = room.tryAdmit(bytes);
-      if (ticket == null) {
+    if (bytes > (permit == null ? FREE_BYTES_MAX : permit.bytes() + Fetches.READ_BYTES)) {
+      release();
+      permit = limit.tryAcquire(bytes);
+      if (permit == null) {
         return false;
       }
       begin();
     }
-    used = ticket != null;
+    used = permit != null;
     return true;
   }
 
-  private void admitted() {
-    if (waits && ticket != null && ticket.isAdmitted()) {
+  private void granted() {
+    if (waits && permit != null && permit.isGranted()) {
       waits = false;
       begin();
       pump.run();
@@ -131,16 +130,16 @@ final class Turn {
 
   private void check() {
     watched = false;
-    if (ticket == null || waits) {
+    if (permit == null || waits) {
       return;
     }
     long ms = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
-    if (ms >= (drop == null ? SEND_MS_MAX : CHECK_MS) && room.othersWait(Set.of())) {
+    if (ms >= (drop == null ? SEND_MS_MAX : CHECK_MS) && limit.othersWait(Set.of())) {
       if (drop != null && used) {
         drop.run();
       }
       if (!used || ms >= FULL_MS_MAX || !charged.holdsMost(Pool.BUFFERS)) {
-        end();
+        release();
         return;
       }
     }
@@ -151,27 +150,27 @@ final class Turn {
     return waits;
   }
 
-  /** Called when the earlier batches have left. A turn that has just come stays. */
-  void endIfUsed() {
+  /** Called when the earlier batches have left. A permit that is still unused stays. */
+  void releaseIfUsed() {
     if (used) {
-      end();
+      release();
     }
   }
 
-  /** Ends the turn once the last response has left, or the call is cancelled. */
-  void endWithCall() {
-    if (ticket != null) {
-      charged.whenEnded(() -> serial.execute(this::end));
+  /** Releases the permit once the last response has left, or the call is cancelled. */
+  void releaseWithCall() {
+    if (permit != null) {
+      charged.whenEnded(() -> serial.execute(this::release));
     }
   }
 
-  /** Gives up the turn, or the place in the queue. */
-  void end() {
+  /** Gives up the permit, or the place in the queue. */
+  void release() {
     waits = false;
     used = false;
-    if (ticket != null) {
-      ticket.close();
-      ticket = null;
+    if (permit != null) {
+      permit.close();
+      permit = null;
     }
   }
 }

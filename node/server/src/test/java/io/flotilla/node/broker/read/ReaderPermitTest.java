@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.broker.request.CallAccount;
 import io.flotilla.node.broker.request.RequestContext;
-import io.flotilla.node.budget.Room;
+import io.flotilla.node.budget.ReadCapacity;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.time.Duration;
 import java.util.List;
@@ -16,31 +16,31 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
-class TurnTest {
+class ReaderPermitTest {
 
   private static final int LARGE = 15 << 20;
 
-  private final Room.Lane room = new Room(() -> 16 << 20).newLane();
+  private final ReadCapacity.Limit limit = ReadCapacity.of(() -> 16 << 20).served();
   private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
   private final CallAccount charged = RequestContext.ofNode(Duration.ZERO, tasks::add).account();
-  private final Turn first = new Turn(room, charged, tasks::add, () -> {}, null);
-  private final Turn second = new Turn(room, charged, tasks::add, () -> {}, null);
+  private final ReaderPermit first = new ReaderPermit(limit, charged, tasks::add, () -> {}, null);
+  private final ReaderPermit second = new ReaderPermit(limit, charged, tasks::add, () -> {}, null);
 
   @Test
-  void aBusyStreamGivesUpItsTurnOnceItsResponseHasLeft() throws InterruptedException {
+  void aBusyStreamGivesUpItsPermitOnceItsResponseHasLeft() throws InterruptedException {
     assertThat(first.take(LARGE)).isTrue();
     assertThat(second.take(100)).isTrue();
     assertThat(second.take(LARGE)).isFalse();
 
-    first.endIfUsed();
+    first.releaseIfUsed();
     assertThat(first.take(LARGE)).isFalse();
-    awaitTurn(second);
+    awaitPermit(second);
 
     assertThat(second.take(LARGE)).isTrue();
   }
 
   @Test
-  void smallBatchesPassWhileAnotherStreamHasTheTurn() {
+  void smallBatchesPassWhileAnotherStreamHasThePermit() {
     var batch = StoredBatch.newBuilder();
     batch.getBatchBuilder().setPayload(ByteString.copyFrom(new byte[30_000]));
     assertThat(first.take(LARGE)).isTrue();
@@ -51,17 +51,17 @@ class TurnTest {
 
   @Test
   @Tag("campaign")
-  void aStreamThatIsNotReadLosesItsTurn() throws InterruptedException {
+  void aStreamThatIsNotReadLosesItsPermit() throws InterruptedException {
     assertThat(first.take(LARGE)).isTrue();
     assertThat(second.take(LARGE)).isFalse();
 
-    awaitTurn(second);
+    awaitPermit(second);
 
     assertThat(second.take(LARGE)).isTrue();
   }
 
-  private void awaitTurn(Turn turn) throws InterruptedException {
-    while (turn.waits()) {
+  private void awaitPermit(ReaderPermit permit) throws InterruptedException {
+    while (permit.waits()) {
       tasks.take().run();
     }
   }

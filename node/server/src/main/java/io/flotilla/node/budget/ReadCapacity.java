@@ -1,0 +1,143 @@
+package io.flotilla.node.budget;
+
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits the memory of one caller's large reads. All at once, they could overflow a pool. The
+ * connection would then be closed before any of them has arrived, again and again. So a large read
+ * needs a {@link Permit}. Each connection has its own instance. Thread-safe.
+ *
+ * <p>Two nodes that relay reads to each other could deadlock on one limit. So relayed batches have
+ * their own. Its holders may wait for a served permit, whose holders wait only for their client.
+ *
+ * @param served for batches that are being decoded or sent
+ * @param relayed for batches that other nodes have announced
+ * @param ahead for what other nodes may send unannounced. Nothing waits here
+ */
+public record ReadCapacity(Limit served, Limit relayed, Limit ahead) {
+
+  /** The capacity of a new caller. Each of the three limits has this size. */
+  public static ReadCapacity of(LongSupplier bytesMax) {
+    Supplier<Limit> limit = () -> new Limit(new CallerQueue(bytesMax));
+    return new ReadCapacity(limit.get(), limit.get(), limit.get());
+  }
+
+  /** The capacity for another connection of the same caller. */
+  ReadCapacity newConnection() {
+    return new ReadCapacity(
+        new Limit(served.queue), new Limit(relayed.queue), new Limit(ahead.queue));
+  }
+
+  /**
+   * Grants permits in the order of the caller's requests. One connection gets at most half of the
+   * bytes. A read that exceeds the limit is granted alone.
+   */
+  public static final class Limit {
+    private final CallerQueue queue;
+    private long connectionBytes;
+
+    private Limit(CallerQueue queue) {
+      this.queue = queue;
+    }
+
+    /** Runs the signal when the permit is granted, which may be at once. It runs under a lock. */
+    public Permit request(long bytes, Runnable signal) {
+      Permit permit = new Permit(this, bytes, signal);
+      synchronized (queue) {
+        queue.waiting.add(permit);
+        queue.grant();
+      }
+      return permit;
+    }
+
+    /** A granted permit; null if the read would have to wait. */
+    public @Nullable Permit tryAcquire(long bytes) {
+      synchronized (queue) {
+        Permit permit = request(bytes, () -> {});
+        return queue.waiting.remove(permit) ? null : permit;
+      }
+    }
+
+    /** Whether a permit other than these is waited for, on any connection of the caller. */
+    public boolean othersWait(Set<Permit> own) {
+      synchronized (queue) {
+        return !own.containsAll(queue.waiting);
+      }
+    }
+  }
+
+  /** A request for bytes. Once granted, it keeps them until it is closed. */
+  public static final class Permit {
+    private final Limit limit;
+    private final long bytes;
+    private final Runnable signal;
+    private volatile boolean granted;
+
+    private Permit(Limit limit, long bytes, Runnable signal) {
+      this.limit = limit;
+      this.bytes = bytes;
+      this.signal = signal;
+    }
+
+    public long bytes() {
+      return bytes;
+    }
+
+    public boolean isGranted() {
+      return granted;
+    }
+
+    public void close() {
+      CallerQueue queue = limit.queue;
+      synchronized (queue) {
+        queue.waiting.remove(this);
+        if (granted) {
+          granted = false;
+          queue.grantedBytes -= bytes;
+          limit.connectionBytes -= bytes;
+        }
+        queue.grant();
+      }
+    }
+
+    private boolean fits(long used, long max) {
+      return used == 0 || used + bytes <= max;
+    }
+  }
+
+  /** What a caller's connections share. Its monitor guards it, its limits and their permits. */
+  private static final class CallerQueue {
+    final LongSupplier bytesMax;
+    final Set<Permit> waiting = new LinkedHashSet<>();
+    long grantedBytes;
+
+    CallerQueue(LongSupplier bytesMax) {
+      this.bytesMax = bytesMax;
+    }
+
+    void grant() {
+      long max = bytesMax.getAsLong();
+      Set<Limit> full = new HashSet<>();
+      for (Iterator<Permit> permits = waiting.iterator(); permits.hasNext(); ) {
+        Permit next = permits.next();
+        if (full.contains(next.limit) || !next.fits(next.limit.connectionBytes, max / 2)) {
+          full.add(next.limit);
+        } else if (next.fits(grantedBytes, max)) {
+          permits.remove();
+          next.granted = true;
+          grantedBytes += next.bytes;
+          next.limit.connectionBytes += next.bytes;
+          next.signal.run();
+        } else {
+          return;
+        }
+      }
+    }
+  }
+}

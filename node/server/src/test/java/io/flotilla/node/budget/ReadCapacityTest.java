@@ -1,0 +1,54 @@
+package io.flotilla.node.budget;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ReadCapacityTest {
+
+  private final ReadCapacity capacity = ReadCapacity.of(() -> 16 << 20);
+  private final List<Integer> granted = new ArrayList<>();
+
+  @Test
+  void aResponseAboveTheLimitGoesAloneAndSmallerOnesDoNotOvertakeIt() {
+    var first = request(3);
+    var second = request(4);
+    var large = request(15);
+    request(1);
+    assertThat(granted).containsExactly(3, 4);
+
+    first.close();
+    assertThat(granted).containsExactly(3, 4);
+    second.close();
+    assertThat(granted).containsExactly(3, 4, 15);
+    large.close();
+    assertThat(granted).containsExactly(3, 4, 15, 1);
+  }
+
+  @Test
+  void aFetchThatEndsWhileItWaitsLetsTheNextOneGo() {
+    request(3);
+    var large = request(15);
+    request(1);
+
+    large.close();
+
+    assertThat(granted).containsExactly(3, 1);
+  }
+
+  @Test
+  void aConnectionLeavesHalfOfTheCapacityToTheOthers() {
+    request(8);
+    request(1);
+
+    assertThat(granted).containsExactly(8);
+    assertThat(capacity.newConnection().served().tryAcquire(8 << 20)).isNotNull();
+    assertThat(capacity.newConnection().served().tryAcquire(1 << 20)).isNull();
+  }
+
+  private ReadCapacity.Permit request(int mebibytes) {
+    return capacity.served().request(mebibytes << 20, () -> granted.add(mebibytes));
+  }
+}

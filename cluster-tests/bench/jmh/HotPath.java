@@ -98,7 +98,7 @@ public class HotPath {
         new PartitionRaftGroupMachine(
             1_000,
             store,
-            (partition, start, end) -> {},
+            (partition, bounds) -> {},
             place -> new ConsumerGroupMachine(place.number(), store, names -> {}));
     apply();
   }

@@ -23,6 +23,7 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.flotilla.proto.state.v1.PartitionState;
 
 /** The broker is the only way from a listener to the data. */
 final class BrokerRules {
@@ -118,6 +119,24 @@ final class BrokerRules {
           .resideOutsideOfPackages(GRPC, KAFKA, BROKER)
           .should()
           .dependOnClassesThat(resideInAPackage("io.flotilla.proto.v1.."));
+
+  @ArchTest
+  static final ArchRule theBrokerReadsEventsOnlyWithACursor =
+      noClasses()
+          .that(resideInAPackage(BROKER))
+          .should()
+          .dependOnClassesThat(nameMatching(".*\\.(LogReader|NotLoaded|HighWatermark)"));
+
+  @ArchTest
+  static final ArchRule codeOutsideTheStateMachinesNamesTheBoundThatItMeans =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(CORE)
+          .and()
+          .doNotHaveSimpleName("LogBounds")
+          .should()
+          .callMethod(PartitionState.class, "getNextOffset")
+          .because("LogBounds tells the stable offset from the end");
 
   private BrokerRules() {}
 }

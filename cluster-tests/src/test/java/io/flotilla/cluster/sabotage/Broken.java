@@ -32,7 +32,7 @@ public final class Broken {
     AtomicLong next = NEXT.computeIfAbsent(partition, any -> new AtomicLong());
     long first;
     synchronized (next) { // two appends must not get one offset
-      first = Math.max(next.get(), partition.highWatermark());
+      first = Math.max(next.get(), partition.bounds().end());
       next.set(first + batch.getBatch().getEventCount());
     }
     var unused = asked.whenComplete((done, fault) -> correct(next, first, done));
@@ -68,7 +68,7 @@ public final class Broken {
             (any, before) ->
                 before != null && now - before.nanos < KNOWN_NANOS
                     ? before
-                    : new Known(partition.highWatermark(), now));
+                    : new Known(partition.bounds().end(), now));
     return CompletableFuture.completedFuture(known.end);
   }
 

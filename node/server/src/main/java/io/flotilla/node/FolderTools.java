@@ -9,6 +9,7 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.MetadataMachine;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.raft.disk.RaftLogTails;
@@ -166,7 +167,7 @@ public final class FolderTools {
   }
 
   private static void export(LogReader log, Consumer<StoredBatch> batches) {
-    long end = log.state().getNextOffset();
+    long end = LogBounds.of(log.state()).end();
     List<StoredBatch> read = log.read(EvictedPart.localStart(log.state()), end, READ_BYTES);
     while (!read.isEmpty()) {
       read.forEach(batches);

@@ -8,6 +8,7 @@ import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.LogReplay;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.disk.RaftGroupFolders;
@@ -168,7 +169,7 @@ final class LostHistories implements AutoCloseable {
         group == RaftGroupIds.METADATA
             ? CarriedPartitions.all(store).values().stream().flatMap(List::stream).toList()
             : CarriedPartitions.by(group, store);
-    partitions.forEach(id -> ends.put(id, new LogReader(store, id).state().getNextOffset()));
+    partitions.forEach(id -> ends.put(id, LogBounds.of(new LogReader(store, id).state()).end()));
     ends.values().removeIf(end -> end == 0);
     return ends;
   }

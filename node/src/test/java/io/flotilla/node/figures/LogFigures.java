@@ -53,7 +53,7 @@ public final class LogFigures {
   private LogFigures(Store store) {
     this.store = store;
     this.machine =
-        new PartitionRaftGroupMachine(1000, store, (partition, start, end) -> {}, Groups.in(store));
+        new PartitionRaftGroupMachine(1000, store, (partition, bounds) -> {}, Groups.in(store));
   }
 
   public static void main(String[] args) throws IOException {

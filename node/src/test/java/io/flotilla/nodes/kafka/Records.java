@@ -113,10 +113,17 @@ final class Records {
 
   static ListOffsetsPartitionResponse offset(RawClient client, int version, String topic, long time)
       throws IOException {
+    return offset(client, version, topic, time, 0);
+  }
+
+  static ListOffsetsPartitionResponse offset(
+      RawClient client, int version, String topic, long time, int isolationLevel)
+      throws IOException {
     var asked = List.of(new ListOffsetsPartition().setTimestamp(time));
     var request =
         new ListOffsetsRequestData()
             .setReplicaId(-1)
+            .setIsolationLevel((byte) isolationLevel)
             .setTopics(List.of(new ListOffsetsTopic().setName(topic).setPartitions(asked)));
     return client
         .call(version, request, ListOffsetsResponseData.class)

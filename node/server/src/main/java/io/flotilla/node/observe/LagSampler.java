@@ -126,23 +126,23 @@ final class LagSampler {
   }
 
   private Lag lag(Partition partition, String group, long committed, Map<Key, Oldest> known) {
-    // Trimmed events can no longer be processed.
+    // Trimmed events can no longer be processed. Those above the stable offset still have to be.
     long next = Math.max(committed, partition.logStartOffset());
-    long events = Math.max(0, partition.highWatermark() - next);
+    long events = Math.max(0, partition.bounds().end() - next);
     if (events == 0) {
       return Lag.NONE;
     }
     Key place = new Key(partition.id(), group, false);
     Waiting now = waiting(place, next, () -> partition.committedOffsets().waitingFrom(next), known);
     // Compaction may have removed some or all events after the committed offset.
-    long left = Math.max(0, partition.highWatermark() - Math.max(next, now.offset()));
+    long left = Math.max(0, partition.bounds().end() - Math.max(next, now.offset()));
     return left == 0 ? Lag.NONE : new Lag(left, now.appendMs());
   }
 
   /** Counts all open events, but takes the age only from keys that are not parked. */
   private Lag workLag(Partition partition, String group, OffsetState row, Map<Key, Oldest> known) {
     long open =
-        WorkRows.openEvents(row.getWork(), partition.logStartOffset(), partition.highWatermark());
+        WorkRows.openEvents(row.getWork(), partition.logStartOffset(), partition.bounds().end());
     if (open == 0) {
       return Lag.NONE;
     }

@@ -31,7 +31,7 @@ record PartitionSeries(MetricSources of) {
           column(
               "flotilla_partition_end_offset",
               "The first offset that cannot be read on this node yet.",
-              row -> row.partition.highWatermark()),
+              row -> row.partition.bounds().end()),
           column(
               "flotilla_partition_stored_bytes",
               "Bytes of the events that the replica keeps, after compression.",

@@ -1,81 +1,106 @@
 package io.flotilla.node.partition;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.flotilla.node.model.Isolation;
+import io.flotilla.node.model.LogBounds;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.Queue;
 
 /**
- * A replica's high watermark, and the readers that wait for it to pass an offset. Thread-safe. The
- * apply thread advances it; that only signals the readers, and sends no data. logStartOffset ≤
- * highWatermark, and neither ever decreases.
+ * The bounds of a replica's log that its readers see, and the readers that wait for them to pass an
+ * offset. Thread-safe. The apply thread advances it; that only signals the readers, and sends no
+ * data. No bound ever decreases.
  */
 final class HighWatermark {
 
-  /** Compared by identity: two readers may wait for the same offset. */
-  private static final class Waiting {
-    final long offset;
-    final Runnable signal;
+  private static final Comparator<Waiting> BY_OFFSET = Comparator.comparingLong(one -> one.offset);
 
-    Waiting(long offset, Runnable signal) {
+  /** Compared by identity: two readers may wait for the same offset. */
+  private final class Waiting implements Waiter {
+    final long offset;
+    final Isolation isolation;
+    final Runnable signal;
+    volatile boolean over;
+
+    Waiting(long offset, Isolation isolation, Runnable signal) {
       this.offset = offset;
+      this.isolation = isolation;
       this.signal = signal;
     }
-  }
 
-  private volatile long highWatermark;
-  private volatile long logStartOffset;
+    @Override
+    public boolean isWaitingAt(long position) {
+      return !over && position == offset;
+    }
 
-  @GuardedBy("this")
-  private boolean closed;
-
-  @GuardedBy("this")
-  private final PriorityQueue<Waiting> waiting =
-      new PriorityQueue<>((a, b) -> Long.compare(a.offset, b.offset));
-
-  HighWatermark(long logStartOffset, long highWatermark) {
-    this.logStartOffset = logStartOffset;
-    this.highWatermark = highWatermark;
-  }
-
-  long value() {
-    return highWatermark;
-  }
-
-  long logStartOffset() {
-    return logStartOffset;
-  }
-
-  void advance(long newLogStartOffset, long newHighWatermark) {
-    logStartOffset = Math.max(logStartOffset, newLogStartOffset);
-    if (newHighWatermark > highWatermark) {
-      highWatermark = newHighWatermark;
-      signal(false);
+    @Override
+    public void cancel() {
+      if (!over) { // After a signal, the reader needs no lock.
+        over = true;
+        forget(this);
+      }
     }
   }
 
-  private void signal(boolean all) {
-    List<Runnable> due = new ArrayList<>();
+  private volatile LogBounds bounds;
+  private volatile boolean closed;
+
+  @GuardedBy("this")
+  private final Queue<Waiting> atStable = new PriorityQueue<>(BY_OFFSET);
+
+  @GuardedBy("this")
+  private final Queue<Waiting> atEnd = new PriorityQueue<>(BY_OFFSET);
+
+  HighWatermark(LogBounds bounds) {
+    this.bounds = bounds;
+  }
+
+  LogBounds bounds() {
+    return bounds;
+  }
+
+  /** Ignores older bounds, which the thread that opens the partition may pass late. */
+  void advance(LogBounds next) {
+    List<Runnable> due;
     synchronized (this) {
-      Waiting first = waiting.peek();
-      while (first != null && (all || first.offset < highWatermark)) {
-        due.add(waiting.remove().signal);
-        first = waiting.peek();
-      }
+      bounds =
+          new LogBounds(
+              Math.max(bounds.start(), next.start()),
+              Math.max(bounds.stable(), next.stable()),
+              Math.max(bounds.end(), next.end()));
+      due = takeBelow(bounds.stable(), bounds.end());
     }
     due.forEach(Runnable::run);
   }
 
+  private synchronized List<Runnable> takeBelow(long stable, long end) {
+    List<Runnable> due = new ArrayList<>();
+    take(atStable, stable, due);
+    take(atEnd, end, due);
+    return due;
+  }
+
+  private static void take(Queue<Waiting> queue, long below, List<Runnable> due) {
+    while (!queue.isEmpty() && queue.element().offset < below) {
+      Waiting first = queue.remove();
+      first.over = true;
+      due.add(first.signal);
+    }
+  }
+
   /**
-   * Signals once, when the watermark passes the offset or is closed. Signals immediately if that
-   * has already happened.
+   * Signals once, when the reader can read the offset or this is closed. Signals immediately if
+   * that has already happened.
    */
-  Waiter await(long offset, Runnable signal) {
-    Waiting entry = new Waiting(offset, signal);
+  Waiter await(long offset, Isolation isolation, Runnable signal) {
     synchronized (this) {
-      if (!closed && offset >= highWatermark) {
-        waiting.add(entry);
-        return () -> forget(entry);
+      if (!closed && offset >= bounds.readableEnd(isolation)) {
+        Waiting entry = new Waiting(offset, isolation, signal);
+        queue(isolation).add(entry);
+        return entry;
       }
     }
     signal.run();
@@ -83,22 +108,25 @@ final class HighWatermark {
   }
 
   private synchronized void forget(Waiting entry) {
-    waiting.remove(entry);
+    queue(entry.isolation).remove(entry);
+  }
+
+  @GuardedBy("this")
+  private Queue<Waiting> queue(Isolation isolation) {
+    return isolation == Isolation.READ_COMMITTED ? atStable : atEnd;
   }
 
   /** Signals all readers that wait, although there is nothing new. */
   void wakeAll() {
-    signal(true);
+    takeBelow(Long.MAX_VALUE, Long.MAX_VALUE).forEach(Runnable::run);
   }
 
   void close() {
-    synchronized (this) {
-      closed = true;
-    }
-    signal(true);
+    closed = true;
+    wakeAll();
   }
 
-  synchronized boolean closed() {
+  boolean closed() {
     return closed;
   }
 }

@@ -2,6 +2,7 @@ package io.flotilla.node.partition;
 
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.ScheduleRows;
+import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.PartitionId;
 
 /**
@@ -23,7 +24,7 @@ public record LogEnd(
     var state = reader.state();
     return new LogEnd(
         id,
-        state.getNextOffset(),
+        LogBounds.of(state).end(),
         state.getLastAppendTimeUnixMs(),
         state.getStoredBytes() - state.getEvictedBytes() + ScheduleRows.bytes(state.getSchedule()),
         state.getAppendedBytes());

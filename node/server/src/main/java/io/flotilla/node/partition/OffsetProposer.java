@@ -8,6 +8,7 @@ import io.flotilla.node.core.log.OffsetRows;
 import io.flotilla.node.core.log.WorkRows;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.GroupKinds;
+import io.flotilla.node.model.Isolation;
 import io.flotilla.node.model.Owners;
 import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.AppendOutcome;
@@ -56,7 +57,7 @@ public final class OffsetProposer {
           throw FlotillaException.outOfRange(
               command.hasReset() ? command.getReset().getOffset() : command.getCommit().getOffset(),
               command.hasReset() ? partition.logStartOffset() : 0,
-              partition.highWatermark());
+              partition.bounds().end());
       case ERROR_REASON_HISTORY_LOST ->
           throw partition
               .histories()
@@ -144,17 +145,16 @@ public final class OffsetProposer {
   /** The next event at or after an offset. Reads one or two batches, but never the bucket. */
   public Waiting waitingFrom(long offset) {
     // A Kafka client may commit beyond the end.
-    long from = Math.max(Math.min(offset, partition.highWatermark()), partition.logStartOffset());
+    long from = Math.max(Math.min(offset, partition.bounds().end()), partition.logStartOffset());
     while (true) {
       PartitionState state = partition.state();
       if (EvictedPart.contains(state, from)) {
         long near = new LogReader(view, partition.id()).evicted().appendTimeNear(from, state);
         return new Waiting(from, ArrivalTime.ofEvent(state, from, near));
       }
-      ReadResult read;
-      try {
-        read = partition.read(from, 1, "");
-      } catch (NotLoaded evictedMeanwhile) {
+      LogCursor cursor = partition.open(from, Isolation.READ_UNCOMMITTED, "");
+      ReadResult read = cursor.next(1);
+      if (cursor.isLoading()) { // It was evicted meanwhile.
         continue;
       }
       for (StoredBatch batch : read.batches()) {

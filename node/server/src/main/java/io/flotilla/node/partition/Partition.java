@@ -9,10 +9,13 @@ import io.flotilla.node.core.log.EvictedPart;
 import io.flotilla.node.core.log.Histories;
 import io.flotilla.node.core.log.LogDigest;
 import io.flotilla.node.core.log.LogReader;
+import io.flotilla.node.core.log.TimeHit;
 import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.metrics.TopicTraffic;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.HeapCharge;
+import io.flotilla.node.model.Isolation;
+import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.ProposalException;
@@ -28,12 +31,15 @@ import io.flotilla.proto.types.v1.StoredBatch;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,9 +95,7 @@ public final class Partition {
     this.corruptReads = corruptReads;
     this.committedOffsets = new OffsetProposer(this, view);
     this.reader = new LogReader(view, id);
-
-    PartitionState state = reader.state();
-    this.highWatermark = new HighWatermark(state.getLogStartOffset(), state.getNextOffset());
+    this.highWatermark = new HighWatermark(LogBounds.of(reader.state()));
   }
 
   public PartitionId id() {
@@ -104,11 +108,12 @@ public final class Partition {
   }
 
   public long logStartOffset() {
-    return highWatermark.logStartOffset();
+    return bounds().start();
   }
 
-  public long highWatermark() {
-    return highWatermark.value();
+  /** The bounds of what this replica has applied. */
+  public LogBounds bounds() {
+    return highWatermark.bounds();
   }
 
   /** The traffic counters of its topic. Data sent to readers is counted there. */
@@ -207,7 +212,7 @@ public final class Partition {
             outcome -> {
               if (outcome.getError() != ErrorReason.ERROR_REASON_UNSPECIFIED) {
                 throw FlotillaException.outOfRange(
-                    upToOffset, outcome.getLogStartOffset(), highWatermark());
+                    upToOffset, outcome.getLogStartOffset(), bounds().end());
               }
               return outcome.getLogStartOffset();
             });
@@ -233,25 +238,28 @@ public final class Partition {
   }
 
   /**
-   * Reads about maxBytes of batches from an offset: at least one, but none at or beyond the high
-   * watermark. Blocks only on disk I/O. Fails with OFFSET_OUT_OF_RANGE below the log start.
+   * Opens a cursor, the only way to read events. An offset that cannot be read yet is valid.
    *
    * @param user whose share of the cache evicted events take
-   * @throws NotLoaded if the events must first come from the bucket
    */
-  public ReadResult read(long offset, int maxBytes, String user) {
+  public LogCursor open(long offset, Isolation isolation, String user) {
+    return new LogCursor(this, offset, isolation, user);
+  }
+
+  /** See {@link LogCursor#next}. Throws {@link NotLoaded} for events that are in the bucket. */
+  ReadResult read(long offset, Isolation isolation, int maxBytes, String user) {
     gate.requireReadable();
-    long end = highWatermark.value();
-    long start = highWatermark.logStartOffset();
-    if (offset < start) {
-      throw histories().outOfRange(offset, start, end);
+    LogBounds bounds = bounds();
+    if (offset < bounds.start()) {
+      throw histories().outOfRange(offset, bounds.start(), bounds.end());
     }
+    long end = bounds.readableEnd(isolation);
     List<StoredBatch> batches = offset >= end ? List.of() : stored(offset, end, maxBytes, user);
     if (offset < end && (batches.isEmpty() || batches.get(0).getBaseOffset() > offset)) {
       // The events were removed by compaction, or trimmed after the log start was read above.
       long kept = reader.state().getLogStartOffset();
       if (offset < kept) {
-        throw histories().outOfRange(offset, kept, end);
+        throw histories().outOfRange(offset, kept, bounds.end());
       }
     }
     requireOpen();
@@ -260,7 +268,7 @@ public final class Partition {
     if (next >= end) {
       tail.wanted();
     }
-    return new ReadResult(batches, next, end, start);
+    return new ReadResult(batches, next, bounds);
   }
 
   /** After a read: the rows may have been deleted, so an empty result could be wrong. */
@@ -298,15 +306,14 @@ public final class Partition {
 
   /**
    * Reads a range of this replica, checks each batch, and returns a digest. Blocks on disk I/O. The
-   * range is capped at the high watermark. Fails with OFFSET_OUT_OF_RANGE below the local start.
+   * range is capped at the log's end. Fails with OFFSET_OUT_OF_RANGE below the local start.
    */
   public LogDigest digest(long from, long to, long maxBytes, HeapCharge heap) {
-    long end = highWatermark.value();
-    long start = highWatermark.logStartOffset();
-    if (from < start) {
-      throw FlotillaException.outOfRange(from, start, end);
+    LogBounds bounds = bounds();
+    if (from < bounds.start()) {
+      throw FlotillaException.outOfRange(from, bounds.start(), bounds.end());
     }
-    return reader.digest(from, Math.min(to, end), maxBytes, heap);
+    return reader.digest(from, Math.min(to, bounds.end()), maxBytes, heap);
   }
 
   /** A consistent snapshot of this replica's stored state. */
@@ -323,12 +330,7 @@ public final class Partition {
     return reader.histories();
   }
 
-  /** Signals once when an event at the offset can be read, or the partition is closed. */
-  public Waiter awaitBeyond(long offset, Runnable signal) {
-    return highWatermark.await(offset, signal);
-  }
-
-  /** A linearizable read of the high watermark, confirmed by an entry committed after the call. */
+  /** A linearizable read of the log's end, confirmed by an entry committed after the call. */
   public CompletableFuture<Long> end() {
     if (closed() || !replica.isLeader()) {
       return notLeader();
@@ -345,14 +347,66 @@ public final class Partition {
                     ErrorReason.ERROR_REASON_OFFSET_NOT_AVAILABLE,
                     "the leader of partition " + id + " does not know the end of the log yet");
               }
-              return highWatermark.value();
+              return bounds().end();
             });
   }
 
   /** Searches by time for a call, which has an executor and ends after some milliseconds. */
   public TimeLookups lookups(String user, Executor executor, LongSupplier leftMs) {
-    return new TimeLookups(
-        this, new EvictedReader(reader, blocks, user, true), limits, executor, leftMs);
+    return new TimeLookups(user, executor, leftMs);
+  }
+
+  /**
+   * Finds offsets by time, up to the log's end. A search in local events ends on the calling
+   * thread. One in evicted events holds no thread while it waits for the bucket.
+   */
+  public final class TimeLookups {
+
+    /** A search that waits checks this often whether its call has ended. */
+    private static final long CHECK_MS = 500;
+
+    private final EvictedReader events;
+    private final Executor executor;
+    private final LongSupplier leftMs;
+
+    private TimeLookups(String user, Executor executor, LongSupplier leftMs) {
+      this.events = new EvictedReader(reader, blocks, user, true);
+      this.executor = executor;
+      this.leftMs = leftMs;
+    }
+
+    /** The earliest event whose timestamp is not before the given one. */
+    public CompletableFuture<Optional<TimeHit>> firstAtOrAfter(long timestampMs, HeapCharge heap) {
+      var search = events.log.searchFirst(timestampMs, bounds().end(), limits, heap);
+      return run(() -> Optional.ofNullable(search.get()));
+    }
+
+    /** The end of the log as it was at a time, given its current end. */
+    public CompletableFuture<Long> endAt(long timeMs, long end) {
+      return run(events.log.searchEnd(timeMs, end));
+    }
+
+    private <T> CompletableFuture<T> run(Supplier<T> search) {
+      try {
+        T found = search.get();
+        events.reached(Long.MAX_VALUE);
+        requireOpen();
+        return CompletableFuture.completedFuture(found);
+      } catch (NotLoaded loading) {
+        long ms = Math.min(CHECK_MS, leftMs.getAsLong());
+        if (ms <= 0) {
+          return CompletableFuture.failedFuture(loading.late());
+        }
+        CompletableFuture<Void> signalled = new CompletableFuture<>();
+        Waiter waiter = loading.await(() -> signalled.complete(null));
+        return signalled
+            .completeOnTimeout(null, ms, TimeUnit.MILLISECONDS)
+            .thenRun(waiter::cancel)
+            .thenComposeAsync(woken -> run(search), executor);
+      } catch (RuntimeException e) {
+        return CompletableFuture.failedFuture(e);
+      }
+    }
   }
 
   /** Whether this replica is being rebuilt and is not yet a member of its Raft group. */
@@ -399,10 +453,6 @@ public final class Partition {
 
   void compacted() {
     tail.clear();
-  }
-
-  void advanced(long newLogStartOffset, long newHighWatermark) {
-    highWatermark.advance(newLogStartOffset, newHighWatermark);
   }
 
   void close() {

@@ -13,6 +13,7 @@ import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.metrics.TrafficMeters;
+import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
@@ -291,8 +292,8 @@ public final class PartitionSet implements LogListener, AutoCloseable {
   }
 
   @Override
-  public void advanced(PartitionId id, long logStartOffset, long highWatermark) {
-    ifOpen(id, partition -> partition.advanced(logStartOffset, highWatermark));
+  public void advanced(PartitionId id, LogBounds bounds) {
+    ifOpen(id, partition -> partition.highWatermark.advance(bounds));
   }
 
   private void ifOpen(PartitionId id, Consumer<Partition> action) {
@@ -438,7 +439,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
       open.put(id, partition);
       // Entries applied between reading the state and registering the partition were not announced.
       PartitionState state = partition.state();
-      partition.advanced(state.getLogStartOffset(), state.getNextOffset());
+      partition.highWatermark.advance(LogBounds.of(state));
       partition.sized.compareAndSet(PartitionState.getDefaultInstance(), state);
       if (dropped.contains(id)) { // Its topic was deleted; the local metadata is behind.
         dropped(id);

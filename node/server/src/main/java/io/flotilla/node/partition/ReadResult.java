@@ -1,6 +1,7 @@
 package io.flotilla.node.partition;
 
 import io.flotilla.batch.BatchCodec;
+import io.flotilla.node.model.LogBounds;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
 
@@ -9,11 +10,9 @@ import java.util.List;
  *
  * @param batches stored batches in order; the first may start before the requested offset
  * @param nextOffset the offset for the next read
- * @param highWatermark the first offset not yet readable here; logStartOffset ≤ highWatermark
- * @param logStartOffset the first offset kept
+ * @param bounds those of the log at the time of the read
  */
-public record ReadResult(
-    List<StoredBatch> batches, long nextOffset, long highWatermark, long logStartOffset) {
+public record ReadResult(List<StoredBatch> batches, long nextOffset, LogBounds bounds) {
 
   /** Undoes the leader's compression, for a reader without that codec. */
   public ReadResult asSent() {
@@ -21,6 +20,6 @@ public record ReadResult(
         batches.stream()
             .map(each -> each.toBuilder().setBatch(BatchCodec.asSent(each.getBatch())).build())
             .toList();
-    return new ReadResult(sent, nextOffset, highWatermark, logStartOffset);
+    return new ReadResult(sent, nextOffset, bounds);
   }
 }

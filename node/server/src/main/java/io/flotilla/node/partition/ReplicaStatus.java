@@ -48,7 +48,7 @@ public record ReplicaStatus(
         damaged ? ReplicaState.DAMAGED : ReplicaState.valueOf(group.role().name()),
         group.term(),
         partition.logStartOffset(),
-        partition.highWatermark(),
+        partition.bounds().end(),
         group.appliedIndex(),
         sizes.getStoredBytes() - sizes.getEvictedBytes(),
         sizes.getEvictedBytes(),

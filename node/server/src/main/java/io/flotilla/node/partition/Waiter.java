@@ -2,7 +2,12 @@ package io.flotilla.node.partition;
 
 /** A handle to cancel a reader's wait for new events. */
 @FunctionalInterface
-public interface Waiter {
+interface Waiter {
   /** Cancels the signal. It may already be in flight. */
   void cancel();
+
+  /** Whether it still waits for the event at this offset. */
+  default boolean isWaitingAt(long offset) {
+    return false;
+  }
 }

@@ -14,7 +14,7 @@ public interface WorkLog {
 
   PartitionState state();
 
-  /** The first offset that cannot be read yet. */
+  /** The stable offset: the first one that cannot be read yet. */
   long end();
 
   /** The forced recoveries of the partition's Raft group. */

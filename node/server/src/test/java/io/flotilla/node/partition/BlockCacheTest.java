@@ -1,5 +1,6 @@
 package io.flotilla.node.partition;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -59,7 +60,9 @@ class BlockCacheTest {
       assertThatThrownBy(() -> get(wanted, "mallory")).isInstanceOf(NotLoaded.class);
     }
 
-    catchThrowableOfType(NotLoaded.class, () -> get(0, "alice")).awaitAtMost(20_000).join();
+    CompletableFuture<Void> loaded = new CompletableFuture<>();
+    catchThrowableOfType(NotLoaded.class, () -> get(0, "alice")).await(() -> loaded.complete(null));
+    assertThat(loaded).succeedsWithin(SOON);
 
     assertThat(get(0, "alice")).hasSize(1);
     assertThat(get(0, "bob")).hasSize(1);

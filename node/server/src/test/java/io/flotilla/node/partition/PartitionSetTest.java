@@ -8,6 +8,7 @@ import io.flotilla.node.core.StoreRows;
 import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.model.Isolation;
 import io.flotilla.node.model.ManualTime;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.TrustedTime;
@@ -33,13 +34,13 @@ class PartitionSetTest extends PartitionSetFixture {
     publishMetadata(topic(true));
     Partition orders = led();
     CountDownLatch signalled = new CountDownLatch(1);
-    orders.awaitBeyond(0, signalled::countDown);
+    orders.open(0, Isolation.READ_COMMITTED, "").await(signalled::countDown);
 
     assertThat(orders.append(batch("a"), "")).succeedsWithin(SOON);
 
     assertThat(signalled.await(10, TimeUnit.SECONDS)).isTrue();
-    assertThat(orders.read(0, 1, "").batches()).hasSize(1);
-    assertThat(orders.read(0, 1, "").nextOffset()).isEqualTo(1);
+    assertThat(orders.open(0, Isolation.READ_COMMITTED, "").next(1).batches()).hasSize(1);
+    assertThat(orders.open(0, Isolation.READ_COMMITTED, "").next(1).nextOffset()).isEqualTo(1);
     assertThat(orders.end()).succeedsWithin(SOON).isEqualTo(1L);
   }
 
@@ -134,7 +135,7 @@ class PartitionSetTest extends PartitionSetFixture {
 
     publishMetadata(backedUp(4)); // The deletion has failed, and the topic is open again.
     assertThat(orders.append(batch("a"), "")).succeedsWithin(SOON);
-    assertThat(orders.highWatermark()).isOne();
+    assertThat(orders.bounds().end()).isOne();
   }
 
   /** The backup would lack that event. */
@@ -146,7 +147,7 @@ class PartitionSetTest extends PartitionSetFixture {
     image = topic(false);
 
     assertThat(orders.append(batch("late"), "")).failsWithin(SOON);
-    assertThat(orders.highWatermark()).isZero();
+    assertThat(orders.bounds().end()).isZero();
   }
 
   @Test
@@ -195,7 +196,7 @@ class PartitionSetTest extends PartitionSetFixture {
 
     image = sharing(2, 1, 2); // The view of a node whose metadata has not caught up.
     restart();
-    assertThat(led(other).read(0, 1, "").nextOffset()).isEqualTo(1);
+    assertThat(led(other).open(0, Isolation.READ_COMMITTED, "").next(1).nextOffset()).isEqualTo(1);
     publishMetadata(sharing(3, 2));
     await().atMost(SOON).until(() -> partitions.get(ORDERS) == null);
     assertThat(CarriedPartitions.all(store).get(1000L)).containsExactly(other);
@@ -239,7 +240,7 @@ class PartitionSetTest extends PartitionSetFixture {
     await().atMost(SOON).until(() -> raft.replica(1000) != null);
     publishMetadata(topic(true));
 
-    assertThat(led().read(0, 1, "").batches()).hasSize(1);
+    assertThat(led().open(0, Isolation.READ_COMMITTED, "").next(1).batches()).hasSize(1);
   }
 
   private MetadataImage backedUp(long revision) {

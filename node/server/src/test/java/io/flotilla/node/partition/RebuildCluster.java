@@ -138,7 +138,7 @@ final class RebuildCluster implements AutoCloseable {
         return machine;
       }
       return new PartitionRaftGroupMachine(
-          group, store, (id, start, end) -> partitions.advanced(id, start, end), Groups.in(store));
+          group, store, (id, bounds) -> partitions.advanced(id, bounds), Groups.in(store));
     }
 
     @Override

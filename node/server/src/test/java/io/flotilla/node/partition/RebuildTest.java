@@ -12,6 +12,7 @@ import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.core.log.LogDigest;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.model.HeapCharge;
+import io.flotilla.node.model.Isolation;
 import io.flotilla.node.model.RaftGroupChunk;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.RaftGroupIds;
@@ -128,13 +129,13 @@ class RebuildTest {
     await().atMost(SOON).until(() -> back.end() > 130);
     Partition open =
         await().atMost(SOON).until(() -> back.partitions.get(ORDERS), found -> found != null);
-    await().atMost(SOON).until(() -> open.highWatermark() > 130);
+    await().atMost(SOON).until(() -> open.bounds().end() > 130);
     writing.set(false);
     writer.get(SOON.toSeconds(), TimeUnit.SECONDS);
 
     assertThat(cluster.chunksSent.get()).isPositive();
     assertEqual();
-    assertThat(open.read(0, 1 << 20, "").batches()).isNotEmpty();
+    assertThat(open.open(0, Isolation.READ_COMMITTED, "").next(1 << 20).batches()).isNotEmpty();
   }
 
   @Test

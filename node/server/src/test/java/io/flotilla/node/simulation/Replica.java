@@ -8,6 +8,7 @@ import io.flotilla.node.core.log.EventCopy;
 import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.core.log.LogListener;
 import io.flotilla.node.core.log.LogReader;
+import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
@@ -126,17 +127,17 @@ final class Replica implements LogListener {
   }
 
   @Override
-  public void advanced(PartitionId partition, long logStartOffset, long highWatermark) {
+  public void advanced(PartitionId partition, LogBounds bounds) {
     Shown before = shown(partition);
     Invariant.O5.holds(
-        logStartOffset >= before.start
-            && highWatermark >= before.end
-            && logStartOffset <= highWatermark,
+        bounds.start() >= before.start
+            && bounds.end() >= before.end
+            && bounds.start() <= bounds.end(),
         "%s goes from %s to %d..%d",
         partition,
         before,
-        logStartOffset,
-        highWatermark);
-    shown.put(partition, new Shown(logStartOffset, highWatermark));
+        bounds.start(),
+        bounds.end());
+    shown.put(partition, new Shown(bounds.start(), bounds.end()));
   }
 }

@@ -68,7 +68,7 @@ final class ScheduleSimulation {
     int flushed;
 
     PartitionRaftGroupMachine open() {
-      return new PartitionRaftGroupMachine(1000, store, (id, from, to) -> {}, Groups.in(store));
+      return new PartitionRaftGroupMachine(1000, store, (id, bounds) -> {}, Groups.in(store));
     }
 
     ByteString catchUp() {

@@ -14,6 +14,7 @@ import io.flotilla.node.core.log.RetentionLimits;
 import io.flotilla.node.core.log.SavedWork;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.store.Snapshot;
@@ -69,7 +70,8 @@ final class PartitionBackup {
   /** The replacement of segments that is partly uploaded. */
   Rewrites.@Nullable Replacement replacement;
 
-  // The state at the start of step 2. The round backs up all events below its end.
+  // The state at the start of step 2. The round backs up all events below its end, also
+  // those above the stable offset: they are acknowledged.
   private PartitionState cut = PartitionState.getDefaultInstance();
   // The log's appended bytes when segments last had all of it; -1 = not in this cycle.
   private long savedBytes = -1;
@@ -200,11 +202,11 @@ final class PartitionBackup {
       return cut.getAppendedBytes() - listedBytes;
     }
     long stored = cut.getStoredBytes();
-    long unsaved = cut.getNextOffset() - cut.getBackup().getSavedOffset();
+    long unsaved = LogBounds.of(cut).end() - cut.getBackup().getSavedOffset();
     // The segments of a compacted log may be larger than all of it.
     long least =
         cut.hasCompaction() && unsaved > 0
-            ? cut.getAppendedBytes() / cut.getNextOffset() * unsaved
+            ? cut.getAppendedBytes() / LogBounds.of(cut).end() * unsaved
             : 0;
     return Math.max(Math.min(least, stored), stored - cut.getBackup().getSegmentBytes());
   }
@@ -227,7 +229,7 @@ final class PartitionBackup {
 
   /** Whether the segments that were begun end before the cut. */
   boolean lacksSegments() {
-    return Math.max(segmentsEnd, cut.getLogStartOffset()) < cut.getNextOffset();
+    return Math.max(segmentsEnd, cut.getLogStartOffset()) < LogBounds.of(cut).end();
   }
 
   /** The segments that were begun are committed. */
@@ -274,11 +276,11 @@ final class PartitionBackup {
               file.addFrom(reader, next, Long.MAX_VALUE);
               long repeated = file.bytes();
               file.addFrom(
-                  reader, cut.getNextOffset(), Math.max(repeated + 1, uploads.segmentBytes()));
+                  reader, LogBounds.of(cut).end(), Math.max(repeated + 1, uploads.segmentBytes()));
               begunBytes += file.bytes() - repeated;
               return new Read(file, state);
             });
-    if (read.state().getLogStartOffset() < cut.getNextOffset()) {
+    if (read.state().getLogStartOffset() < LogBounds.of(cut).end()) {
       addedFrom = Math.min(addedFrom, read.file().describe().getFirstOffset());
       segments.add(id, read.file(), read.state());
     }
@@ -351,7 +353,7 @@ final class PartitionBackup {
                       : savedBounds(reader, state, from, least));
       if (entry.hasTail()) {
         next = entry.getTail().getEndOffset();
-        bytesBeyondCut += next > cut.getNextOffset() ? entry.getTail().getSerializedSize() : 0;
+        bytesBeyondCut += next > LogBounds.of(cut).end() ? entry.getTail().getSerializedSize() : 0;
         manifests.add(id, entry);
       } else if (entry.hasLog()) {
         addBounds(entry.getLog());
@@ -393,8 +395,9 @@ final class PartitionBackup {
     long start = state.getLogStartOffset();
     long from = Math.max(next, state.getBackup().getSavedOffset());
     long end =
-        Math.max(from, Math.max(least.getNextOffset(), state.getCompaction().getIndexedOffset()));
-    end = start > end ? state.getNextOffset() : end;
+        Math.max(
+            from, Math.max(LogBounds.of(least).end(), state.getCompaction().getIndexedOffset()));
+    end = start > end ? LogBounds.of(state).end() : end;
     from = Math.max(from, start);
     if (from < end) {
       List<StoredBatch> batches = reader.read(from, end, limits.blockBytes());
@@ -412,7 +415,7 @@ final class PartitionBackup {
   }
 
   private static boolean isScheduleListed(long end, PartitionState state, PartitionState least) {
-    return end <= least.getNextOffset()
+    return end <= LogBounds.of(least).end()
         || least.getSchedule().getMark().equals(state.getSchedule().getMark());
   }
 
@@ -434,7 +437,8 @@ final class PartitionBackup {
     List<StoredBatch> first =
         read(
             (reader, state) ->
-                reader.read(Math.max(end, state.getLogStartOffset()), state.getNextOffset(), 1));
+                reader.read(
+                    Math.max(end, state.getLogStartOffset()), LogBounds.of(state).end(), 1));
     return LaggingPartition.newBuilder()
         .setPartitionId(id.toLong())
         .setEndOffset(end)

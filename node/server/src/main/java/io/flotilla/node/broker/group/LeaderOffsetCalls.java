@@ -121,7 +121,7 @@ public record LeaderOffsetCalls(Router router, Time time) {
     CompletableFuture<Long> end =
         request.getLinearizable()
             ? partition.end()
-            : CompletableFuture.completedFuture(partition.highWatermark());
+            : CompletableFuture.completedFuture(partition.bounds().end());
     return context.compute(
         end,
         at ->

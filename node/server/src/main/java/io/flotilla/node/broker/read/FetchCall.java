@@ -1,167 +1,186 @@
 package io.flotilla.node.broker.read;
 
+import static java.util.Objects.requireNonNull;
+
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.broker.request.EventTraces;
 import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
-import io.flotilla.node.broker.request.Retrying;
-import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.broker.stream.CallThreads;
+import io.flotilla.node.broker.stream.SerialExecutor;
+import io.flotilla.node.budget.ReadCapacity;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Isolation;
 import io.flotilla.node.model.PartitionId;
-import io.flotilla.node.partition.NotLoaded;
+import io.flotilla.node.partition.LogCursor;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.ReadResult;
-import io.flotilla.node.partition.Waiter;
-import io.flotilla.node.router.LeaderCall;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.Traces;
-import io.flotilla.proto.types.v1.Operation;
-import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.types.v1.StoredBatch;
 import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.FetchResponse;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
- * One unary Fetch call: reads from the local replica, or from a node that has one. At the end of
- * the log it waits for new events (long poll), without blocking a thread. The requested wait time
- * and the deadline limit the wait.
+ * One attempt of a unary Fetch: reads from the local replica, or asks a node that has one. It waits
+ * for new events (long poll) or for the bucket, for at most half of the call's time. A large result
+ * without a permit is discarded, and read again when that is granted. Confined to its own serial
+ * executor.
  */
-record FetchCall(
-    Router router,
-    BatchLimits limits,
-    StartPositions positions,
-    RequestContext context,
-    Traces traces) {
-  /** A call that waits for the bucket checks this often whether it has ended. */
-  private static final long CHECK_MS = 500;
+final class FetchCall {
 
-  CompletableFuture<FetchResponse> run(FetchRequest request) {
-    ReadChecks.fetch(request);
-    return router
-        .topics()
-        .find(request.getTopic(), request.getTopicId(), request.getPartition(), context.account())
-        .thenCompose(topic -> fetch(topic, request));
+  private final CompletableFuture<FetchResponse> result = new CompletableFuture<>();
+  private final long beganNanos = System.nanoTime();
+  private final Router router;
+  private final BatchLimits limits;
+  private final Traces traces;
+  private final FetchRequest request;
+  private final RequestContext context;
+  private final long waitMsMax;
+  private final Executor serial;
+  private final ReaderPermit permit;
+  private Runnable step = () -> {};
+  private CallThreads.Alarm alarm = () -> {};
+  private boolean waited;
+
+  FetchCall(
+      Router router,
+      BatchLimits limits,
+      Traces traces,
+      FetchRequest request,
+      RequestContext context,
+      ReadCapacity.Limit limit) {
+    this.router = router;
+    this.limits = limits;
+    this.traces = traces;
+    this.request = request;
+    this.context = context;
+    this.waitMsMax = context.left().toMillis() / 2;
+    this.serial = new SerialExecutor(context.account(), this::fail, () -> {});
+    this.permit = new ReaderPermit(limit, context.account(), serial, this::pump, null);
   }
 
-  private CompletableFuture<FetchResponse> fetch(TopicInfo topic, FetchRequest request) {
-    PartitionId id = topic.partition(request.getPartition());
-    LeaderCall call = new LeaderCall(router, context.direct());
-    return new Retrying(context, true)
-        .run(
-            () ->
-                call.onReplica(
-                    id, local -> here(local, topic, request), node -> there(node, id, request)))
-        .thenApply(
-            read -> {
-              // The caller may have lost its permission during the wait.
-              context
-                  .caller()
-                  .require(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic.name());
-              return read;
+  CompletableFuture<FetchResponse> read(Partition local) {
+    LogCursor cursor = local.open(request.getOffset(), Isolation.READ_COMMITTED, context.user());
+    var response =
+        result.whenComplete(
+            (done, thrown) -> {
+              cursor.cancelWait();
+              alarm.cancel();
             });
+    step = () -> poll(local, cursor);
+    serial.execute(this::pump);
+    return response;
   }
 
-  private CompletableFuture<FetchResponse> here(
-      Partition local, TopicInfo topic, FetchRequest request) {
-    return positions
-        .resolve(
-            topic,
-            Map.of(
-                local.id().partition(),
-                StartPositions.at(request.getOffset(), request.getHistory())),
-            context)
-        .thenCompose(valid -> awaitData(local, request))
-        .thenCompose(
-            there -> awaitBucket(local, request, context.asking(context.left().dividedBy(2))))
-        .thenCompose(
-            ready ->
-                new UnaryTurn<>(
-                        context.account().readCapacity().served(),
-                        context.account(),
-                        () -> CompletableFuture.completedFuture(read(local, request)),
-                        read -> bytes(read, request),
-                        read -> respond(read, local, request))
-                    .run());
-  }
-
-  private CompletableFuture<FetchResponse> there(int node, PartitionId id, FetchRequest request) {
+  CompletableFuture<FetchResponse> forward(int node, PartitionId id) {
     FetchRequest forwarded = request.toBuilder().setTopicId(id.topicId()).build();
     var stub = ConsumerServiceGrpc.newFutureStub(router.channels().to(node, context.payer()));
-    return new UnaryTurn<>(
-            context.account().readCapacity().relayed(),
-            context.account(),
-            () -> PeerCalls.future(context.toPeer(stub).fetch(forwarded)),
-            FetchResponse::getSerializedSize,
-            response -> response)
-        .run();
+    step =
+        () -> {
+          var unused =
+              PeerCalls.future(context.toPeer(stub).fetch(forwarded))
+                  .whenCompleteAsync(this::received, serial);
+        };
+    serial.execute(this::pump);
+    return result;
   }
 
-  private CompletableFuture<Void> awaitData(Partition local, FetchRequest request) {
-    long waitMs = Math.min(request.getMaxWaitMs(), context.left().toMillis() / 2);
-    if (waitMs <= 0 || request.getOffset() < local.highWatermark()) {
-      return CompletableFuture.completedFuture(null);
+  private void pump() {
+    if (!result.isDone() && !permit.waits()) {
+      step.run();
     }
-    CompletableFuture<Void> there = new CompletableFuture<>();
-    Waiter waiter = local.awaitBeyond(request.getOffset(), () -> there.complete(null));
-    return there
-        .completeOnTimeout(null, waitMs, TimeUnit.MILLISECONDS)
-        .whenComplete((done, thrown) -> waiter.cancel());
   }
 
-  /** Evicted events exist, so the call waits for them whatever its max_wait_ms is. */
-  private CompletableFuture<Void> awaitBucket(
-      Partition local, FetchRequest request, RequestContext waiting) {
-    try {
-      if (local.isEvicted(request.getOffset())) {
-        var unused = local.read(request.getOffset(), 1, context.user());
-      }
-    } catch (NotLoaded loading) {
-      long ms = Math.min(CHECK_MS, waiting.left().toMillis());
-      if (ms > 0 && context.isWanted()) {
-        return loading
-            .awaitAtMost(ms)
-            .thenComposeAsync(woken -> awaitBucket(local, request, waiting), context.account());
-      }
+  private void received(@Nullable FetchResponse response, @Nullable Throwable thrown) {
+    if (response == null) {
+      fail(requireNonNull(thrown));
+    } else if (maySend(response.getSerializedSize())) {
+      result.complete(response);
     }
-    return CompletableFuture.completedFuture(null);
   }
 
-  private ReadResult read(Partition local, FetchRequest request) {
+  private void poll(Partition local, LogCursor cursor) {
     if (local.refusesReaders()) {
       router.image().existingTopic(request.getTopic(), local.id().topicId());
       throw FlotillaException.notLeader("the replica on this node was closed, or is stale", null);
     }
-    int bytesMax = bytesMax(request);
-    context.account().reserve(bytesMax);
+    cursor.seek(request.getOffset());
+    if (!cursor.hasMore() && await(cursor, Math.min(request.getMaxWaitMs(), waitMsMax))) {
+      return;
+    }
     ReadFormat format =
         ReadFormat.of(!request.getEncoded() || request.getAcceptLeaderCompression(), false);
-    ReadResult read;
-    try {
-      read = format.read(local, request.getOffset(), bytesMax, context);
-    } catch (NotLoaded loading) {
-      if (request.getMaxWaitMs() == 0) {
-        throw loading.late(); // Such a caller may take an empty response for the end.
-      }
-      read =
-          new ReadResult(
-              List.of(), request.getOffset(), local.highWatermark(), local.logStartOffset());
+    context.account().reserve(bytesMax());
+    ReadResult read = format.read(cursor, bytesMax(), context);
+    context.account().release(bytesMax()); // The response is charged with its true size.
+    // Evicted events exist, so the call waits for them whatever its max_wait_ms is.
+    if (cursor.isLoading() && await(cursor, waitMsMax)) {
+      return;
     }
-    context.account().release(bytesMax); // The response is charged with its true size.
-    return read;
+    if (request.getMaxWaitMs() == 0) {
+      cursor.requireLoaded(); // Such a caller may take an empty response for the end.
+    }
+    if (maySend(bytes(read))) {
+      result.complete(respond(read, local));
+    }
   }
 
-  private static int bytesMax(FetchRequest request) {
+  /** Waits for the cursor. Returns false instead if this attempt has already lasted that long. */
+  private boolean await(LogCursor cursor, long totalMs) {
+    long leftMs = totalMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
+    if (leftMs > 0) {
+      permit.release();
+      alarm.cancel();
+      alarm = CallThreads.after(leftMs, serial, this::pump);
+      cursor.await(() -> serial.execute(this::pump));
+      failWithCall();
+    }
+    return leftMs > 0;
+  }
+
+  private boolean maySend(long bytes) {
+    boolean granted = permit.take(bytes);
+    permit.releaseWithCall();
+    if (!granted) {
+      failWithCall();
+    }
+    return granted;
+  }
+
+  /** A call stays charged until it has a result, so one that is cancelled must stop waiting. */
+  private void failWithCall() {
+    if (!waited) {
+      waited = true;
+      context
+          .account()
+          .whenEnded(
+              () -> {
+                if (!result.isDone()) {
+                  serial.execute(() -> fail(RequestContext.ended()));
+                }
+              });
+    }
+  }
+
+  private void fail(Throwable thrown) {
+    permit.release();
+    result.completeExceptionally(thrown);
+  }
+
+  private int bytesMax() {
     int asked = request.getMaxBytes() == 0 ? Fetches.READ_BYTES : request.getMaxBytes();
     return Math.min(asked, Fetches.READ_BYTES_MAX);
   }
 
   /** The estimated memory of the response. Decoding stops soon after the limit of a read. */
-  private static long bytes(ReadResult read, FetchRequest request) {
+  private long bytes(ReadResult read) {
     long decoded = 0;
     for (StoredBatch batch : request.getEncoded() ? List.<StoredBatch>of() : read.batches()) {
       decoded += decoded < Fetches.READ_BYTES_MAX ? BatchReader.inflatedBytes(batch) : 0;
@@ -169,16 +188,17 @@ record FetchCall(
     return FetchRelay.bytes(read.batches()) + decoded;
   }
 
-  private FetchResponse respond(ReadResult read, Partition local, FetchRequest request) {
+  private FetchResponse respond(ReadResult read, Partition local) {
     FetchResponse.Builder response =
         FetchResponse.newBuilder()
             .setTopicId(local.id().topicId())
-            .setHighWatermark(read.highWatermark())
-            .setLogStartOffset(read.logStartOffset());
+            .setLogStartOffset(read.bounds().start())
+            .setHighWatermark(read.bounds().stable())
+            .setEndOffset(read.bounds().end());
     Delivery delivery = new Delivery(local.traffic());
     if (request.getEncoded()) {
       delivery.batches(read.batches());
-      return endingAt(read.nextOffset(), response.addAllBatches(read.batches()), local, request);
+      return endingAt(read.nextOffset(), response.addAllBatches(read.batches()), local);
     }
     BatchReader batches =
         new BatchReader(
@@ -188,17 +208,15 @@ record FetchCall(
             Long.MAX_VALUE,
             limits,
             context.account()::reserve);
-    EventChunk chunk = batches.next(bytesMax(request), Long.MAX_VALUE);
+    EventChunk chunk = batches.next(bytesMax(), Long.MAX_VALUE);
     context.account().reserve(BatchReader.objectBytes(chunk));
     delivery.events(chunk.events());
     EventTraces.delivered(traces, request.getTopic(), "", chunk.events());
     response.addAllEvents(chunk.events()).addAllSkipped(chunk.skipped());
-    return endingAt(
-        batches.hasNext() ? batches.position() : read.nextOffset(), response, local, request);
+    return endingAt(batches.hasNext() ? batches.position() : read.nextOffset(), response, local);
   }
 
-  private static FetchResponse endingAt(
-      long next, FetchResponse.Builder response, Partition local, FetchRequest request) {
+  private FetchResponse endingAt(long next, FetchResponse.Builder response, Partition local) {
     long history = local.histories().before(next); // 0 if this replica is behind the reader
     return response
         .setNextOffset(next)

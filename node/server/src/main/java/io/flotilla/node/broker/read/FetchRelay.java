@@ -8,6 +8,7 @@ import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.budget.ReadCapacity;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Isolation;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.StoredBatch;
@@ -94,7 +95,13 @@ final class FetchRelay implements FetchSource {
             .build());
   }
 
-  void add(int fetchId, TopicInfo topic, int partition, ReadFormat format, Position from) {
+  void add(
+      int fetchId,
+      TopicInfo topic,
+      int partition,
+      ReadFormat format,
+      Isolation isolation,
+      Position from) {
     fetchIds.put(fetchId, ++lastRemoteId);
     send(
         FetchStreamRequest.newBuilder()
@@ -106,6 +113,7 @@ final class FetchRelay implements FetchSource {
                     .setPartition(partition)
                     .setAcceptLeaderCompression(format != ReadFormat.AS_SENT)
                     .setAcceptKafkaBatches(format == ReadFormat.AS_STORED)
+                    .setReadUncommitted(isolation == Isolation.READ_UNCOMMITTED)
                     .setStart(from))
             .build());
   }

@@ -13,6 +13,7 @@ import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Isolation;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -207,8 +208,15 @@ final class FetchStreamCall extends StreamCall<FetchStreamResponse>
       PartitionId id = topic.partition(asked.getPartition());
       ReadFormat format =
           ReadFormat.of(asked.getAcceptLeaderCompression(), asked.getAcceptKafkaBatches());
+      Isolation isolation =
+          asked.getReadUncommitted() ? Isolation.READ_UNCOMMITTED : Isolation.READ_COMMITTED;
       fetches.add(
-          fetchId, topic, id, format, positions.resolve(topic, id, asked.getStart(), context));
+          fetchId,
+          topic,
+          id,
+          format,
+          isolation,
+          positions.resolve(topic, id, asked.getStart(), context));
     } catch (FlotillaException | CompletionException why) {
       failed(fetchId, StatusMapper.rejection(why));
     }

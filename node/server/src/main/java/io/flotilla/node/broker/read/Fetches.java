@@ -6,6 +6,7 @@ import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.budget.Pool;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Isolation;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.LeaderCall;
 import io.flotilla.node.router.Router;
@@ -50,9 +51,11 @@ final class Fetches {
     private final TopicInfo topic;
     private final PartitionId id;
     private final ReadFormat format;
+    private final Isolation isolation;
     private @Nullable FetchSource source;
 
-    Fetch(int fetchId, TopicInfo topic, PartitionId id, ReadFormat format) {
+    Fetch(int fetchId, TopicInfo topic, PartitionId id, ReadFormat format, Isolation isolation) {
+      this.isolation = isolation;
       this.format = format;
       this.fetchId = fetchId;
       this.topic = topic;
@@ -117,8 +120,9 @@ final class Fetches {
       TopicInfo topic,
       PartitionId id,
       ReadFormat format,
+      Isolation isolation,
       CompletableFuture<ListedOffset> start) {
-    Fetch fetch = new Fetch(fetchId, topic, id, format);
+    Fetch fetch = new Fetch(fetchId, topic, id, format, isolation);
     fetches.put(fetchId, fetch);
     charge();
     var unused =
@@ -252,6 +256,7 @@ final class Fetches {
                             local,
                             start,
                             fetch.format,
+                            fetch.isolation,
                             context,
                             excessBytesMax,
                             permit,
@@ -267,6 +272,7 @@ final class Fetches {
                         fetch.topic,
                         fetch.id.partition(),
                         fetch.format,
+                        fetch.isolation,
                         StartPositions.at(start.getOffset(), start.getHistory()));
                     return relay;
                   });

@@ -3,17 +3,17 @@ package io.flotilla.node.broker.read;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.partition.NotLoaded;
+import io.flotilla.node.model.Isolation;
+import io.flotilla.node.model.LogBounds;
+import io.flotilla.node.partition.LogCursor;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.ReadResult;
-import io.flotilla.node.partition.Waiter;
 import io.flotilla.proto.types.v1.StoredBatch;
 import io.flotilla.proto.v1.FetchStreamResponse;
 import io.flotilla.proto.v1.ListedOffset;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,21 +24,20 @@ final class LocalFetch implements FetchSource {
 
   private final int fetchId;
   private final Partition partition;
-  private final Executor serial;
-  private final Runnable pump;
+  private final Isolation isolation;
+  private final LogCursor cursor;
+  private final Runnable wake;
   private final Delivery delivery;
   private final ListedOffset start;
   private final ReadFormat format;
   private final RequestContext context;
   private final int excessBytesMax;
   private final ReaderPermit permit;
-  private long position;
   private int announcedBytes;
   private boolean awaitsAdmission;
   private boolean first = true;
   private boolean caughtUpSent;
   private boolean waiting;
-  private @Nullable Waiter waiter;
 
   /**
    * @param context pays for a batch that is converted or evicted
@@ -50,6 +49,7 @@ final class LocalFetch implements FetchSource {
       Partition partition,
       ListedOffset start,
       ReadFormat format,
+      Isolation isolation,
       RequestContext context,
       int excessBytesMax,
       ReaderPermit permit,
@@ -63,9 +63,14 @@ final class LocalFetch implements FetchSource {
     this.partition = partition;
     this.delivery = new Delivery(partition.traffic());
     this.start = start;
-    this.position = start.getOffset();
-    this.serial = serial;
-    this.pump = pump;
+    this.isolation = isolation;
+    this.cursor = partition.open(start.getOffset(), isolation, context.user());
+    Runnable woken =
+        () -> {
+          waiting = false;
+          pump.run();
+        };
+    this.wake = () -> serial.execute(woken);
   }
 
   @Override
@@ -75,13 +80,15 @@ final class LocalFetch implements FetchSource {
           "the replica of partition " + partition.id() + " on this node was closed, or is stale",
           null);
     }
-    ReadResult read;
-    try {
-      read = format.read(partition, position, bytesMax, context);
-    } catch (NotLoaded loading) {
-      await(loading::await);
+    long position = cursor.position();
+    ReadResult read = format.read(cursor, bytesMax, context);
+    if (cursor.isLoading()
+        || (caughtUpSent && read.batches().isEmpty() && read.nextOffset() == position)) {
+      waiting = true;
+      cursor.await(wake);
       return null;
     }
+    cursor.seek(position); // It moves on only past the batches that are sent.
     long bytes = FetchRelay.bytes(read.batches());
     if (bytes - bytesMax - announcedBytes > excessBytesMax) {
       // The batches are read again later. Many fetches may wait, so they must hold nothing.
@@ -100,21 +107,23 @@ final class LocalFetch implements FetchSource {
     long next = all ? read.nextOffset() : BatchOffsets.next(batches.get(batches.size() - 1));
     announcedBytes = 0;
     delivery.batches(batches);
-    boolean caughtUp = next >= read.highWatermark();
-    if (batches.isEmpty() && caughtUpSent && next == position) {
-      await(signal -> partition.awaitBeyond(position, signal));
-      return null;
-    }
-    // A follower may lag behind the start, which the leader has confirmed.
-    long end = Math.max(read.highWatermark(), position);
+    cursor.seek(next);
+    return response(position, batches, read.bounds().atLeast(start.getOffset()));
+  }
+
+  private FetchStreamResponse response(long position, List<StoredBatch> batches, LogBounds bounds) {
+    long end = bounds.readableEnd(isolation);
+    caughtUpSent = cursor.position() >= end;
+    // A reader that has caught up moves to the high watermark, so that must be the stable offset.
     FetchStreamResponse.Builder response =
         FetchStreamResponse.newBuilder()
             .setFetchId(fetchId)
             .setTopicId(partition.id().topicId())
             .addAllBatches(batches)
-            .setHighWatermark(end)
-            .setLogStartOffset(read.logStartOffset())
-            .setCaughtUp(caughtUp);
+            .setLogStartOffset(bounds.start())
+            .setHighWatermark(bounds.stable())
+            .setEndOffset(bounds.end())
+            .setCaughtUp(caughtUpSent);
     if (first || batches.isEmpty()) {
       long offset = batches.isEmpty() ? end : position;
       long history = partition.histories().before(offset);
@@ -125,19 +134,12 @@ final class LocalFetch implements FetchSource {
       response.setStartedAt(position);
       first = false;
     }
-    position = next;
-    caughtUpSent = caughtUp;
     return response.build();
   }
 
   /** Lets the announced response be sent. */
   void admit() {
     awaitsAdmission = false;
-  }
-
-  private void woken() {
-    waiting = false;
-    pump.run();
   }
 
   @Override
@@ -157,16 +159,6 @@ final class LocalFetch implements FetchSource {
 
   @Override
   public void close() {
-    Waiter registered = waiter;
-    if (registered != null) {
-      registered.cancel();
-    }
-  }
-
-  private void await(Function<Runnable, Waiter> more) {
-    if (!waiting) {
-      waiting = true;
-      waiter = more.apply(() -> serial.execute(this::woken));
-    }
+    cursor.cancelWait();
   }
 }

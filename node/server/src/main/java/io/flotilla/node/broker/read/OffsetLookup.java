@@ -90,6 +90,7 @@ final class OffsetLookup {
   private static CompletableFuture<ListedOffset> responseFor(
       Partition local, Position position, long end, RequestContext context) {
     ListedOffset.Builder response = ListedOffset.newBuilder().setPartition(local.id().partition());
+    response.setStableOffset(local.bounds().stable());
     Histories histories = local.histories();
     CompletableFuture<?> searched = CompletableFuture.completedFuture(null);
     switch (position.getKind()) {

@@ -5,13 +5,20 @@ import io.flotilla.node.broker.access.Admission;
 import io.flotilla.node.broker.request.BrokerSettings;
 import io.flotilla.node.broker.request.FieldChecks;
 import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.broker.request.Retrying;
 import io.flotilla.node.broker.stream.RequestStream;
 import io.flotilla.node.broker.stream.ResponseStream;
+import io.flotilla.node.budget.ReadCapacity;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.router.LeaderCall;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.Traces;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Position;
+import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.FetchResponse;
 import io.flotilla.proto.v1.FetchStreamRequest;
@@ -26,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** Reads events without a consumer group, and looks up offsets. Thread-safe. */
 public final class ReadApi {
@@ -60,8 +68,41 @@ public final class ReadApi {
   }
 
   public CompletableFuture<FetchResponse> fetch(Admission call, FetchRequest request) {
-    return call.serve(
-        request, context -> new FetchCall(router, limits, positions, context, traces).run(request));
+    return call.serve(request, context -> fetch(request, context));
+  }
+
+  private CompletableFuture<FetchResponse> fetch(FetchRequest request, RequestContext context) {
+    ReadChecks.fetch(request);
+    return router
+        .topics()
+        .find(request.getTopic(), request.getTopicId(), request.getPartition(), context.account())
+        .thenCompose(
+            topic -> new Retrying(context, true).run(() -> fetchOnce(topic, request, context)))
+        .thenApply(
+            response -> {
+              // The caller may have lost its permission during the wait.
+              context
+                  .caller()
+                  .require(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, request.getTopic());
+              return response;
+            });
+  }
+
+  private CompletableFuture<FetchResponse> fetchOnce(
+      TopicInfo topic, FetchRequest request, RequestContext context) {
+    PartitionId id = topic.partition(request.getPartition());
+    Position start = StartPositions.at(request.getOffset(), request.getHistory());
+    ReadCapacity capacity = context.account().readCapacity();
+    Function<ReadCapacity.Limit, FetchCall> call =
+        limit -> new FetchCall(router, limits, traces, request, context, limit);
+    return new LeaderCall(router, context.direct())
+        .onReplica(
+            id,
+            local ->
+                positions
+                    .resolve(topic, id, start, context)
+                    .thenCompose(valid -> call.apply(capacity.served()).read(local)),
+            node -> call.apply(capacity.relayed()).forward(node, id));
   }
 
   public RequestStream<FetchStreamRequest> fetchStream(

@@ -5,10 +5,9 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.batch.EventLists;
 import io.flotilla.batch.KafkaBatch;
-import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.HeapCharge;
-import io.flotilla.node.partition.Partition;
+import io.flotilla.node.partition.LogCursor;
 import io.flotilla.node.partition.ReadResult;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.ArrayList;
@@ -28,10 +27,12 @@ enum ReadFormat {
   }
 
   /** Reads about this many bytes of batches, and at least one batch if there is one. */
-  ReadResult read(Partition partition, long from, int bytesMax, RequestContext context) {
-    ReadResult read = partition.read(from, bytesMax, context.user());
+  ReadResult read(LogCursor cursor, int bytesMax, HeapCharge heap) {
+    long from = cursor.position();
+    ReadResult read = cursor.next(bytesMax);
     if (this != AS_STORED && read.batches().stream().anyMatch(ReadFormat::isKafka)) {
-      read = eventLists(read, from, bytesMax, context);
+      read = eventLists(read, from, bytesMax, heap);
+      cursor.seek(read.nextOffset());
     }
     return this == AS_SENT ? read.asSent() : read;
   }
@@ -65,7 +66,7 @@ enum ReadFormat {
         break;
       }
     }
-    return new ReadResult(lists, next, read.highWatermark(), read.logStartOffset());
+    return new ReadResult(lists, next, read.bounds());
   }
 
   private static List<StoredBatch> pieces(StoredBatch stored, long from, int bytesMax) {

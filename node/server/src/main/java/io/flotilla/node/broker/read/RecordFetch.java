@@ -106,11 +106,11 @@ final class RecordFetch {
     part.topic = topic;
     part.local = local;
     long offset = part.wanted.offset();
-    if (local == null || offset <= local.highWatermark()) {
+    if (local == null || offset <= local.bounds().end()) {
       return CompletableFuture.completedFuture(part);
     }
     // OFFSET_OUT_OF_RANGE resets the consumer, so only a confirmed leader may say it.
-    return new RecordOffsets(router, context, request.forwards())
+    return new RecordOffsets(router, context, request.isolation(), request.forwards())
         .ask(topic, id.partition(), StartPositions.at(offset))
         .thenApply(valid -> part);
   }
@@ -119,7 +119,7 @@ final class RecordFetch {
     List<RecordPart> remote =
         parts.stream().filter(part -> part.local == null && part.failure == null).toList();
     if (!remote.isEmpty()) {
-      relay = new RecordRelay(router, context, space, serial, this::wake);
+      relay = new RecordRelay(router, context, request.isolation(), space, serial, this::wake);
       relay.start(remote);
     }
     pass();
@@ -184,7 +184,9 @@ final class RecordFetch {
       return;
     }
     waited = true;
-    parts.forEach(part -> part.await(this::wake));
+    if (heard) { // Otherwise this pass may not have read them.
+      parts.forEach(part -> part.await(this::wake));
+    }
     cancelAlarm();
     alarm =
         CallThreads.after(leftMs > 0 ? Math.min(leftMs, CHECK_MS) : CHECK_MS, serial, this::pass);

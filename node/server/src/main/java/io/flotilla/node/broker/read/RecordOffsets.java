@@ -9,12 +9,14 @@ import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.Isolation;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.LeaderCall;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.StartFrom;
+import io.flotilla.proto.v1.ListedOffset;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -31,8 +33,10 @@ final class RecordOffsets {
 
   private final Router router;
   private final RequestContext context;
+  private final Isolation isolation;
 
-  RecordOffsets(Router router, RequestContext context, boolean forwards) {
+  RecordOffsets(Router router, RequestContext context, Isolation isolation, boolean forwards) {
+    this.isolation = isolation;
     this.router = router;
     this.context = forwards ? context.asking(FORWARDING_MAX) : context.onlyHere();
   }
@@ -74,12 +78,22 @@ final class RecordOffsets {
     return new OffsetLookup(router)
         .list(topic, List.of(partition), position, context)
         .thenApply(found -> Objects.requireNonNull(found.get(partition)))
-        .thenApply(
-            at ->
-                new Answer(
-                    at.hasOffset() ? at.getOffset() : -1,
-                    at.hasTimestampUnixMs() ? at.getTimestampUnixMs() : -1,
-                    null));
+        .thenApply(this::visible);
+  }
+
+  /** For a reader of committed events, the log ends at the stable offset. */
+  private Answer visible(ListedOffset at) {
+    boolean hidden =
+        isolation == Isolation.READ_COMMITTED
+            && at.hasStableOffset()
+            && at.getOffset() >= at.getStableOffset();
+    if (!at.hasOffset() || (hidden && at.hasTimestampUnixMs())) {
+      return NONE;
+    }
+    return new Answer(
+        hidden ? at.getStableOffset() : at.getOffset(),
+        at.hasTimestampUnixMs() ? at.getTimestampUnixMs() : -1,
+        null);
   }
 
   /** The first event with the latest time. A leader searches after one confirmation. */
@@ -98,7 +112,10 @@ final class RecordOffsets {
             same -> context.lookups(led).firstAtOrAfter(timeMs, context))
         .thenApply(
             found ->
-                found.map(hit -> new Answer(hit.offset(), hit.timestampMs(), null)).orElse(NONE));
+                found
+                    .filter(hit -> hit.offset() < led.bounds().readableEnd(isolation))
+                    .map(hit -> new Answer(hit.offset(), hit.timestampMs(), null))
+                    .orElse(NONE));
   }
 
   private static CompletableFuture<Answer> search(LongFunction<CompletableFuture<Answer>> from) {

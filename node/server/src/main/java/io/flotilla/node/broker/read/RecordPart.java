@@ -12,10 +12,10 @@ import io.flotilla.node.broker.read.RecordReadApi.Wanted;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.partition.NotLoaded;
+import io.flotilla.node.model.LogBounds;
+import io.flotilla.node.partition.LogCursor;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.ReadResult;
-import io.flotilla.node.partition.Waiter;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
@@ -34,6 +34,8 @@ final class RecordPart {
   /** The estimated heap of a batch's buffers, without their content. */
   private static final int OBJECT_BYTES = 256;
 
+  private static final LogBounds UNKNOWN = new LogBounds(-1, -1, -1);
+
   final Wanted wanted;
   @Nullable TopicInfo topic;
 
@@ -48,11 +50,8 @@ final class RecordPart {
   private final BatchLimits limits;
   private final List<ByteBuffer> records = new ArrayList<>();
   private @Nullable Delivery delivery;
-  private @Nullable Waiter waiter;
-  private @Nullable NotLoaded loading;
-  private long awaited = -1;
-  private long highWatermark = -1;
-  private long logStartOffset = -1;
+  private @Nullable LogCursor cursor;
+  private LogBounds bounds = UNKNOWN;
   private int bytes;
   private boolean stopped;
 
@@ -79,7 +78,7 @@ final class RecordPart {
 
   /** Whether a replica has told its end, or the part has failed. */
   boolean isHeard() {
-    return highWatermark >= 0 || failure != null;
+    return bounds.end() >= 0 || failure != null;
   }
 
   /** Whether waiting is useless, because the part has failed or the response is full. */
@@ -97,13 +96,12 @@ final class RecordPart {
 
   /** Whether events were left out. */
   private boolean isBehind() {
-    return position < highWatermark;
+    return position < bounds.readableEnd(request.isolation());
   }
 
   /** Reads what is new in the replica on this node, if there is one. */
   void readLocal() {
     Partition from = local;
-    loading = null;
     if (from == null || failure != null) {
       return;
     }
@@ -112,33 +110,30 @@ final class RecordPart {
         throw FlotillaException.notLeader("this node no longer serves " + from.id(), null);
       }
       from.gate().requireReadable();
-      if (delivery == null) {
+      boolean first = cursor == null;
+      if (cursor == null) {
         delivery = new Delivery(from.traffic());
-      } else if (position >= from.highWatermark()) {
-        return;
+        cursor = from.open(position, request.isolation(), context.user());
       }
-      highWatermark = from.highWatermark();
-      logStartOffset = from.logStartOffset();
-      if (space.left() > 0 && (capacity() > 0 || space.takesAny())) {
-        read(from);
+      cursor.seek(position);
+      bounds = from.bounds();
+      if ((first || isBehind()) && space.left() > 0 && (capacity() > 0 || space.takesAny())) {
+        read(cursor);
       }
-    } catch (NotLoaded e) {
-      loading = e;
     } catch (FlotillaException why) {
       fail(why);
     }
   }
 
-  private void read(Partition from) {
+  private void read(LogCursor from) {
     boolean all;
     do { // A compacted batch may have no event at or after the position.
-      all = take(from.read(position, capacity(), context.user()));
+      all = take(from.next(capacity())) && !from.isLoading();
     } while (all && bytes == 0 && isBehind());
     if (all && isBehind() && topic != null && topic.compacts()) {
-      ReadResult rest =
-          from.read(position, 1, context.user()); // A filler must not come alone, if possible.
+      ReadResult rest = from.next(1); // A filler must not come alone, if possible.
       position = rest.batches().isEmpty() ? rest.nextOffset() : position;
-      highWatermark = rest.highWatermark();
+      bounds = rest.bounds();
     }
   }
 
@@ -156,8 +151,7 @@ final class RecordPart {
 
   /** Takes the batches that fit. Returns whether that were all. */
   boolean take(ReadResult read) {
-    highWatermark = read.highWatermark();
-    logStartOffset = read.logStartOffset();
+    bounds = read.bounds();
     for (StoredBatch stored : read.batches()) {
       if (BatchOffsets.indexOf(stored, position) < stored.getBatch().getEventCount()
           && !take(stored)) {
@@ -213,34 +207,27 @@ final class RecordPart {
 
   /** Signals once when the replica on this node has more. Does nothing if it has more already. */
   void await(Runnable signal) {
-    if (loading != null) {
-      cancelWait();
-      waiter = loading.await(signal);
-    } else if (local != null && failure == null && !isBehind() && awaited != position) {
-      cancelWait();
-      awaited = position;
-      waiter = local.awaitBeyond(position, signal);
+    if (cursor != null && failure == null && (cursor.isLoading() || !isBehind())) {
+      cursor.await(signal);
     }
   }
 
   void cancelWait() {
-    if (waiter != null) {
-      waiter.cancel();
+    if (cursor != null) {
+      cursor.cancelWait();
     }
   }
 
   /** Ends the part. A consumer advances only by batches, so a gap at the end gets a filler. */
   Read end() {
     if (failure != null) {
-      return new Read(List.of(), -1, -1, failure);
+      return new Read(List.of(), UNKNOWN, failure);
     }
     Filler filler = request.filler();
     if (covered < position && (bytes > 0 || filler != Filler.EMPTY_BATCH_NEVER_ALONE)) {
       records.addAll(KafkaOutput.filler(covered, position, filler == Filler.MARKER).parts());
     }
-    // A follower may lag behind the offset, which the leader has confirmed.
-    long end = highWatermark < 0 ? -1 : Math.max(highWatermark, position);
-    return new Read(records, end, logStartOffset, null);
+    return new Read(records, isHeard() ? bounds.atLeast(wanted.offset()) : UNKNOWN, null);
   }
 
   boolean hasRecords() {

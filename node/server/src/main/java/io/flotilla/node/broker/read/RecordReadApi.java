@@ -4,6 +4,8 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.broker.access.Admission;
 import io.flotilla.node.broker.request.BrokerSettings;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Isolation;
+import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.router.Router;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -47,18 +49,16 @@ public final class RecordReadApi {
       long waitMs,
       boolean forwards,
       boolean zstd,
+      Isolation isolation,
       Filler filler) {}
 
   /**
-   * What was read from a partition. The offsets are -1 if they are not known.
+   * What was read from a partition. The bounds are -1 if they are not known.
    *
    * @param records whole record batches
    */
   public record Read(
-      List<ByteBuffer> records,
-      long highWatermark,
-      long logStartOffset,
-      @Nullable FlotillaException failure) {}
+      List<ByteBuffer> records, LogBounds bounds, @Nullable FlotillaException failure) {}
 
   /**
    * The answer to a fetch. Its records are charged to the call.
@@ -92,9 +92,10 @@ public final class RecordReadApi {
 
   /** Asks the leaders, which confirm the end of the log with a majority. */
   public CompletableFuture<List<Answer>> offsets(
-      Admission call, List<Question> questions, boolean forwards) {
+      Admission call, List<Question> questions, Isolation isolation, boolean forwards) {
     return call.serveParts(
-        (context, quota) -> new RecordOffsets(router, context, forwards).answer(questions));
+        (context, quota) ->
+            new RecordOffsets(router, context, isolation, forwards).answer(questions));
   }
 
   /** Makes waiting fetches end soon. */

@@ -4,6 +4,8 @@ import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Isolation;
+import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.partition.ReadResult;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.v1.FetchStreamResponse;
@@ -26,6 +28,7 @@ final class RecordRelay {
   /** The parts that are still read, by fetch id. */
   private final Map<Integer, RecordPart> open = new HashMap<>();
 
+  private final Isolation isolation;
   private final RecordSpace space;
   private final Fetches fetches;
 
@@ -33,7 +36,13 @@ final class RecordRelay {
    * @param pump run on the serial executor when there may be more
    */
   RecordRelay(
-      Router router, RequestContext context, RecordSpace space, Executor serial, Runnable pump) {
+      Router router,
+      RequestContext context,
+      Isolation isolation,
+      RecordSpace space,
+      Executor serial,
+      Runnable pump) {
+    this.isolation = isolation;
     this.space = space;
     RelayPermits relayPermits = new RelayPermits(context.account(), serial);
     this.fetches =
@@ -55,6 +64,7 @@ final class RecordRelay {
           topic,
           topic.partition(part.wanted.partition()),
           ReadFormat.AS_STORED,
+          isolation,
           CompletableFuture.completedFuture(start));
     }
   }
@@ -80,13 +90,12 @@ final class RecordRelay {
     }
   }
 
-  private static ReadResult result(FetchStreamResponse response) {
-    long end = response.getHighWatermark();
-    return new ReadResult(
-        response.getBatchesList(),
-        response.getCaughtUp() ? end : 0,
-        end,
-        response.getLogStartOffset());
+  private ReadResult result(FetchStreamResponse response) {
+    long stable = response.getHighWatermark();
+    long end = Math.max(stable, response.getEndOffset()); // An older node sends no end.
+    LogBounds bounds = new LogBounds(response.getLogStartOffset(), stable, end);
+    long reached = response.getCaughtUp() ? bounds.readableEnd(isolation) : 0;
+    return new ReadResult(response.getBatchesList(), reached, bounds);
   }
 
   private void failed(int fetchId, FlotillaException why) {

@@ -11,9 +11,9 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Bounds the batches that other nodes send for one stream, however many relays it has. Each relay
- * gets a share that needs no permission. A larger response is announced, and admitted when the
- * caller has a permit for it. A stream that does not take its responses loses their permits to
- * those that wait. Confined to the stream's serial executor.
+ * gets a share that needs no permit. A larger response is announced, and admitted when the caller
+ * has a permit for it. A stream that does not take its responses loses their permits to those that
+ * wait. Confined to the stream's serial executor.
  */
 public final class RelayPermits {
 

@@ -135,7 +135,7 @@ public final class StartPositions {
   private static boolean reached(Partition local, Position position) {
     return position.getKind() == StartFrom.START_FROM_OFFSET
         && position.getOffset() >= local.logStartOffset()
-        && position.getOffset() <= local.highWatermark()
+        && position.getOffset() <= local.bounds().end()
         && (position.getHistory() == 0
             || local.histories().contain(position.getOffset(), position.getHistory()));
   }

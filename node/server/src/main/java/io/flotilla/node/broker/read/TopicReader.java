@@ -8,6 +8,7 @@ import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.broker.stream.CallThreads;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Isolation;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -338,6 +339,7 @@ public final class TopicReader implements EventSource {
         topic,
         id,
         ReadFormat.EVENT_LISTS,
+        Isolation.READ_COMMITTED,
         position.getHistory() == 0 ? later : later.thenComposeAsync(due -> check(id, due), serial));
   }
 

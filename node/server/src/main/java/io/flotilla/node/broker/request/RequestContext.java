@@ -6,7 +6,7 @@ import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.net.Payer;
 import io.flotilla.node.net.SenderHeaders;
 import io.flotilla.node.partition.Partition;
-import io.flotilla.node.partition.TimeLookups;
+import io.flotilla.node.partition.Partition.TimeLookups;
 import io.flotilla.node.trace.TraceContext;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.grpc.Deadline;
@@ -111,9 +111,14 @@ public record RequestContext(
 
   private <A> A unlessOver(A value) {
     if (account.isOver()) {
-      throw new FlotillaException(ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED, "the call has ended");
+      throw ended();
     }
     return value;
+  }
+
+  /** The result of work whose caller no longer waits for it. */
+  public static FlotillaException ended() {
+    return new FlotillaException(ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED, "the call has ended");
   }
 
   /**

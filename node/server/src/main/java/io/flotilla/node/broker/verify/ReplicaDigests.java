@@ -6,6 +6,7 @@ import io.flotilla.node.broker.verify.ReplicaSource.Response;
 import io.flotilla.node.core.log.EvictedPart;
 import io.flotilla.node.core.log.LogDigest;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.Router;
@@ -120,7 +121,7 @@ public record ReplicaDigests(Router router) {
     PartitionState state = partition.state();
     return response
         .setLogStartOffset(EvictedPart.localStart(state))
-        .setHighWatermark(state.getNextOffset())
+        .setHighWatermark(LogBounds.of(state).end())
         .setChain(state.getChain())
         .setRemovedEvents(state.getCompaction().getRemovedEvents())
         .setCompactedMeanwhile(state.getCompaction().getRemovedEvents() != removed)

@@ -8,7 +8,7 @@ import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.core.log.WorkRows;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.partition.NotLoaded;
+import io.flotilla.node.model.Isolation;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.proto.internal.v1.ReadFailingRequest;
 import io.flotilla.proto.internal.v1.ReadFailingResponse;
@@ -91,7 +91,10 @@ final class FailingReader {
           && decodedBytes < DECODED_BYTES_MAX
           && !partition.isEvicted(offset)) {
         events = List.of();
-        batch = partition.read(offset, 1, "").batches().stream().findFirst().orElse(batch);
+        batch =
+            partition.open(offset, Isolation.READ_COMMITTED, "").next(1).batches().stream()
+                .findFirst()
+                .orElse(batch);
         decodedBytes += batch.getBatch().getUncompressedBytes();
         events = BatchCodec.outline(batch.getBatch(), limits);
       }
@@ -104,7 +107,7 @@ final class FailingReader {
       ByteString key = events.get(index).getKey();
       return ByteString.copyFrom(
           key.substring(0, Math.min(key.size(), KEY_BYTES_MAX)).toByteArray());
-    } catch (FlotillaException | BadBatchException | NotLoaded unreadable) {
+    } catch (FlotillaException | BadBatchException unreadable) {
       return null;
     }
   }

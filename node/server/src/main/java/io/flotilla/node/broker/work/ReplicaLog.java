@@ -2,7 +2,8 @@ package io.flotilla.node.broker.work;
 
 import io.flotilla.node.core.log.WorkRows;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
-import io.flotilla.node.partition.NotLoaded;
+import io.flotilla.node.model.Isolation;
+import io.flotilla.node.partition.LogCursor;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.ReadResult;
 import io.flotilla.node.queue.WorkLog;
@@ -16,7 +17,8 @@ final class ReplicaLog implements WorkLog {
 
   private final Partition partition;
   private final String group;
-  private final String user;
+  private final LogCursor reader;
+  private final LogCursor tail; // It waits for new events while the reader loads old ones.
   private final int recoveries;
   private final Runnable onLoaded;
   private final DispatcherMemory.Share memory;
@@ -24,7 +26,8 @@ final class ReplicaLog implements WorkLog {
   ReplicaLog(Dispatchers all, Partition partition, String group, String user, Runnable onLoaded) {
     this.partition = partition;
     this.group = group;
-    this.user = user;
+    this.reader = partition.open(0, Isolation.READ_COMMITTED, user);
+    this.tail = partition.open(0, Isolation.READ_COMMITTED, user);
     this.onLoaded = onLoaded;
     this.memory = all.memory.share(user);
     RaftGroupInfo raftGroup = all.node.router().group(partition.id());
@@ -38,7 +41,7 @@ final class ReplicaLog implements WorkLog {
 
   @Override
   public long end() {
-    return partition.highWatermark();
+    return partition.bounds().stable();
   }
 
   @Override
@@ -58,13 +61,19 @@ final class ReplicaLog implements WorkLog {
 
   @Override
   public @Nullable Batches read(long offset) {
-    try {
-      ReadResult read = partition.read(offset, READ_BYTES, user);
-      return new Batches(read.batches(), read.nextOffset());
-    } catch (NotLoaded evicted) {
-      var unused = evicted.await(onLoaded);
+    reader.seek(offset);
+    ReadResult read = reader.next(READ_BYTES);
+    if (reader.isLoading()) {
+      reader.await(onLoaded);
       return null;
     }
+    return new Batches(read.batches(), read.nextOffset());
+  }
+
+  /** Signals once when the event at an offset can be read. */
+  void await(long offset, Runnable signal) {
+    tail.seek(offset);
+    tail.await(signal);
   }
 
   @Override
@@ -78,6 +87,8 @@ final class ReplicaLog implements WorkLog {
   }
 
   void close() {
+    reader.cancelWait();
+    tail.cancelWait();
     memory.close();
   }
 }

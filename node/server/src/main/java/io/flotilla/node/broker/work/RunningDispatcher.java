@@ -11,7 +11,6 @@ import io.flotilla.node.budget.Account;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Owners;
 import io.flotilla.node.partition.Partition;
-import io.flotilla.node.partition.Waiter;
 import io.flotilla.node.queue.WorkDispatcher;
 import io.flotilla.proto.internal.v1.LeaseEventsRequest;
 import io.flotilla.proto.internal.v1.LeaseEventsResponse;
@@ -57,7 +56,6 @@ final class RunningDispatcher {
   private Alarm alarm = () -> {};
   private long alarmMs = Long.MAX_VALUE;
   private long permittedMs = LeaderLinks.nowMs() - PERMIT_MS;
-  private @Nullable Waiter waiter;
   private boolean stepDue;
   private boolean proposing;
   private boolean asking;
@@ -171,7 +169,9 @@ final class RunningDispatcher {
       close(FlotillaException.notLeader("the dispatcher had no workers", null));
     } else {
       wakeAt(dispatcher.wakeMs(), nowMs);
-      awaitEvents();
+      if (dispatcher.awaitedOffset() >= 0) {
+        log.await(dispatcher.awaitedOffset(), this::wake);
+      }
     }
   }
 
@@ -239,21 +239,6 @@ final class RunningDispatcher {
     }
   }
 
-  private void awaitEvents() {
-    long offset = dispatcher.awaitedOffset();
-    if (waiter == null && offset >= 0) {
-      waiter =
-          partition.awaitBeyond(
-              offset,
-              () ->
-                  serial.execute(
-                      () -> {
-                        waiter = null;
-                        stepSoon();
-                      }));
-    }
-  }
-
   /** A worker without a stream here may have resumed elsewhere. Only its coordinator knows. */
   private void askForMembers() {
     List<Long> absent = asking ? List.of() : dispatcher.absentMembers();
@@ -311,9 +296,6 @@ final class RunningDispatcher {
     ended = FlotillaException.notLeader(String.valueOf(why.getMessage()), null);
     onEnd.run();
     alarm.cancel();
-    if (waiter != null) {
-      waiter.cancel();
-    }
     dispatcher.close(StatusMapper.toFailure(ended));
     log.close();
     releaseSlot();

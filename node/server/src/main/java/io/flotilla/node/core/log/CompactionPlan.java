@@ -1,6 +1,7 @@
 package io.flotilla.node.core.log;
 
 import io.flotilla.batch.BatchOffsets;
+import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
@@ -25,7 +26,7 @@ public record CompactionPlan(long upTo, boolean due) {
             || state.getCompaction().getUndatedTombstoneOffset() > 0;
     long indexed = Math.max(state.getCompaction().getIndexedOffset(), state.getLogStartOffset());
     boolean worth =
-        indexed < state.getNextOffset()
+        indexed < LogBounds.of(state).stable()
             && (isDirty(state, rules) || isLate(view, prefix, state, indexed, rules, nowMs));
     long upTo =
         worth || unfinished
@@ -36,10 +37,10 @@ public record CompactionPlan(long upTo, boolean due) {
         upTo, upTo > indexed || unfinished || hasExpiredTombstone(view, prefix, state, nowMs));
   }
 
-  /** The offset after the last batch that was appended at or before the given time. */
+  /** The offset after the last stable batch that was appended at or before the given time. */
   static long oldEnough(View view, KeyPrefix prefix, PartitionState state, long from, long timeMs) {
     long id = prefix.number();
-    long end = state.getNextOffset();
+    long end = LogBounds.of(state).stable();
     long upTo = from;
     try (View.Cursor marks = view.scan(Table.MARKS, Keys.of(id, from + 1), Keys.of(id, end))) {
       while (marks.next()) {
@@ -80,7 +81,10 @@ public record CompactionPlan(long upTo, boolean due) {
       return false;
     }
     try (View.Cursor rows =
-        view.scan(Table.EVENTS, prefix.eventKey(indexed), prefix.eventKey(state.getNextOffset()))) {
+        view.scan(
+            Table.EVENTS,
+            prefix.eventKey(indexed),
+            prefix.eventKey(LogBounds.of(state).stable()))) {
       if (!rows.next()) {
         return false;
       }

@@ -1,5 +1,6 @@
 package io.flotilla.node.core.log;
 
+import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.PartitionState;
 import java.util.List;
@@ -23,8 +24,8 @@ public interface LogListener {
   /** The partition's topic was deleted. This node's metadata may not show that yet. */
   default void dropped(PartitionId partition) {}
 
-  /** Receives the log's bounds. logStartOffset ≤ highWatermark, and neither ever decreases. */
-  void advanced(PartitionId partition, long logStartOffset, long highWatermark);
+  /** Receives the log's bounds. None of them ever decreases. */
+  void advanced(PartitionId partition, LogBounds bounds);
 
   /** Delegates to a listener that is created after the logs are opened, but before they change. */
   static LogListener late(Supplier<? extends LogListener> listener) {
@@ -50,8 +51,8 @@ public interface LogListener {
       }
 
       @Override
-      public void advanced(PartitionId partition, long logStartOffset, long highWatermark) {
-        listener.get().advanced(partition, logStartOffset, highWatermark);
+      public void advanced(PartitionId partition, LogBounds bounds) {
+        listener.get().advanced(partition, bounds);
       }
     };
   }

@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.HeapCharge;
+import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.CorruptStoreException;
 import io.flotilla.node.store.Keys;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads one partition's log. Thread-safe, also concurrently with the apply thread. It does not
- * track which events are visible: callers pass the high watermark up to which they may read.
+ * track which events are visible: callers pass the offset up to which they may read.
  */
 public final class LogReader {
 
@@ -83,7 +84,7 @@ public final class LogReader {
    * Reads batches from an offset on, in order. The first batch contains the offset and may start
    * before it.
    *
-   * @param end the high watermark; batches that start there or later are not read
+   * @param end batches that start here or later are not read
    * @param maxBytes limit on the total stored bytes; the first batch is returned even if larger
    * @throws FlotillaException CORRUPT_DATA if a batch differs from what its producer sent;
    *     OFFSET_OUT_OF_RANGE if it was trimmed meanwhile; for evicted events, what {@link
@@ -165,7 +166,7 @@ public final class LogReader {
    * OFFSET_OUT_OF_RANGE below the local start.
    *
    * @param from the start of the range; the batch that contains this offset is included
-   * @param to batches that start here or later are excluded; at most the high watermark
+   * @param to batches that start here or later are excluded; at most the log's end
    * @param maxBytes approximate limit on the bytes that are read or decompressed; at least one
    *     batch is read
    */
@@ -224,15 +225,17 @@ public final class LogReader {
   }
 
   /**
-   * The offset up to which the log may be trimmed. It is a mark, the end if all events may be
-   * deleted, or the log start if none may. Reads no batch.
+   * The offset up to which the log may be trimmed. It is a mark, the stable offset if all events
+   * may be deleted, or the log start if none may. Reads no batch.
    *
    * @param nowMs the current time, for time-based retention
    */
   public long trimPoint(RetentionLimits limits, long nowMs) {
     PartitionState state = state();
-    return new TrimPoint(view, prefix, state, limits)
-        .find(state.getLogStartOffset(), state.getNextOffset(), nowMs);
+    LogBounds bounds = LogBounds.of(state);
+    long point =
+        new TrimPoint(view, prefix, state, limits).find(bounds.start(), bounds.stable(), nowMs);
+    return Math.min(point, bounds.stable());
   }
 
   /**
@@ -260,7 +263,7 @@ public final class LogReader {
     if (local.keepsAll() || state.hasCompaction()) {
       return List.of();
     }
-    List<Segment> first = segments().within(from, state.getNextOffset(), countMax);
+    List<Segment> first = segments().within(from, LogBounds.of(state).end(), countMax);
     long enough = first.isEmpty() ? from : first.get(first.size() - 1).getEndOffset();
     long point = new TrimPoint(view, prefix, state, local).find(from, enough, nowMs);
     // A quiet log has few marks. But a segment is younger than its events.

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
+import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
@@ -144,8 +145,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
     } else if (command.hasConsumerGroup()) { // Its outcome is filled in by coordinate().
       coordinators.computeIfAbsent(partition, id -> openCoordinator.apply(log.prefix()));
     }
-    if (log.state().getNextOffset() > before.getNextOffset()
-        || log.state().getLogStartOffset() > before.getLogStartOffset()
+    if (!LogBounds.of(log.state()).equals(LogBounds.of(before))
         || log.state().getLocalStartOffset() > before.getLocalStartOffset()
         || log.state().getBackup().getClosedRevision() != before.getBackup().getClosedRevision()
         || !log.state().getSchedule().equals(before.getSchedule())) {
@@ -210,7 +210,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
       EventLog log = requireNonNull(logs.get(partition));
       listener.appended(partition, log.takeAppended());
       listener.resized(partition, log.state());
-      listener.advanced(partition, log.state().getLogStartOffset(), log.state().getNextOffset());
+      listener.advanced(partition, LogBounds.of(log.state()));
       log.reclaim(store);
     }
     changed.clear();

@@ -20,6 +20,7 @@ import io.flotilla.node.kafka.call.Api;
 import io.flotilla.node.kafka.call.Call;
 import io.flotilla.node.kafka.call.RecordParts;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Isolation;
 import io.flotilla.proto.v1.FetchRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -77,7 +78,12 @@ public record Fetch(RecordReadApi reader) {
         request.maxWaitMs(),
         call.connection().listener().isSingle(),
         call.version() >= ZSTD_SINCE,
+        isolation(request.isolationLevel()),
         request.isolationLevel() == READ_COMMITTED ? Filler.MARKER : empty);
+  }
+
+  static Isolation isolation(byte level) {
+    return level == READ_COMMITTED ? Isolation.READ_COMMITTED : Isolation.READ_UNCOMMITTED;
   }
 
   private static FetchResponseData response(FetchRequestData request, Fetched fetched) {
@@ -100,9 +106,9 @@ public record Fetch(RecordReadApi reader) {
                 new PartitionData()
                     .setPartitionIndex(one.partition())
                     .setErrorCode(error.code())
-                    .setHighWatermark(read.highWatermark())
-                    .setLastStableOffset(read.highWatermark())
-                    .setLogStartOffset(read.logStartOffset())
+                    .setHighWatermark(read.bounds().end())
+                    .setLastStableOffset(read.bounds().stable())
+                    .setLogStartOffset(read.bounds().start())
                     .setAbortedTransactions(listsAborted ? List.of() : null)
                     .setRecords(new RecordParts(read.records())));
       }

@@ -22,6 +22,7 @@ import io.flotilla.node.broker.read.RecordReadApi.Question;
 import io.flotilla.node.kafka.call.Api;
 import io.flotilla.node.kafka.call.Call;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Isolation;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.ListOffsetsRequest;
 import java.util.ArrayList;
@@ -54,7 +55,8 @@ public record Offsets(RecordReadApi reader) {
         questions.add(new Question(topic.name(), one.partitionIndex(), one.timestamp()));
       }
     }
-    return ask(questions, call).thenApply(answers -> listed(request, questions, answers));
+    return ask(questions, Fetch.isolation(request.isolationLevel()), call)
+        .thenApply(answers -> listed(request, questions, answers));
   }
 
   private static ListOffsetsResponseData listed(
@@ -93,7 +95,8 @@ public record Offsets(RecordReadApi reader) {
         questions.add(new Question(topic.topic(), one.partition(), RecordReadApi.LATEST));
       }
     }
-    return ask(questions, call).thenApply(answers -> ends(request, answers));
+    return ask(questions, Isolation.READ_UNCOMMITTED, call)
+        .thenApply(answers -> ends(request, answers));
   }
 
   private static OffsetForLeaderEpochResponseData ends(
@@ -118,10 +121,11 @@ public record Offsets(RecordReadApi reader) {
     return response;
   }
 
-  private CompletableFuture<Iterator<Answer>> ask(List<Question> questions, Call call) {
+  private CompletableFuture<Iterator<Answer>> ask(
+      List<Question> questions, Isolation isolation, Call call) {
     boolean forwards = call.connection().listener().isSingle();
     return call.admit(ListOffsetsRequest.getDescriptor())
-        .thenCompose(admission -> reader.offsets(admission, questions, forwards))
+        .thenCompose(admission -> reader.offsets(admission, questions, isolation, forwards))
         .thenApplyAsync(List::iterator, call);
   }
 

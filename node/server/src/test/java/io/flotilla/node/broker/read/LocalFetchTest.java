@@ -3,6 +3,7 @@ package io.flotilla.node.broker.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.model.Isolation;
 import io.flotilla.node.partition.PartitionSetFixture;
 import io.flotilla.proto.v1.FetchStreamResponse;
 import io.flotilla.proto.v1.ListedOffset;
@@ -25,6 +26,7 @@ class LocalFetchTest extends PartitionSetFixture {
             led(),
             start,
             ReadFormat.EVENT_LISTS,
+            Isolation.READ_COMMITTED,
             RequestContext.ofNode(Duration.ZERO, Runnable::run),
             Integer.MAX_VALUE,
             permit,

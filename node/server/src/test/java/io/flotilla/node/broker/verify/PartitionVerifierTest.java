@@ -52,7 +52,7 @@ class PartitionVerifierTest {
   private static final class Replica {
     final MemoryStore store = new MemoryStore();
     private final PartitionRaftGroupMachine machine =
-        new PartitionRaftGroupMachine(1000, store, (partition, start, end) -> {}, Groups.in(store));
+        new PartitionRaftGroupMachine(1000, store, (partition, bounds) -> {}, Groups.in(store));
     private long index;
     private int appended;
 

@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.group.Groups;
+import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.MemoryStore;
 import io.flotilla.node.store.Store;
@@ -75,8 +76,8 @@ public final class Machine {
     }
 
     @Override
-    public void advanced(PartitionId partition, long logStartOffset, long highWatermark) {
-      heard.add(partition + " " + logStartOffset + ".." + highWatermark);
+    public void advanced(PartitionId partition, LogBounds bounds) {
+      heard.add(partition + " " + bounds.start() + ".." + bounds.end());
     }
   }
 

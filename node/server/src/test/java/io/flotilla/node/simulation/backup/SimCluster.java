@@ -155,7 +155,7 @@ final class SimCluster {
     return new PartitionRaftGroupMachine(
         group,
         store,
-        (partition, start, end) -> {},
+        (partition, bounds) -> {},
         prefix -> new ConsumerGroupMachine(prefix.number(), store, names -> {}));
   }
 

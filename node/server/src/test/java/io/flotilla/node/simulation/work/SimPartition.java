@@ -50,7 +50,7 @@ final class SimPartition {
     PartitionRaftGroupMachine machine = open();
 
     PartitionRaftGroupMachine open() {
-      return new PartitionRaftGroupMachine(1, store, (id, start, end) -> {}, Groups.in(store));
+      return new PartitionRaftGroupMachine(1, store, (id, bounds) -> {}, Groups.in(store));
     }
 
     ByteString apply(long index, ByteString entry) {

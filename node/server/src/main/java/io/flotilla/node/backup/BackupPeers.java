@@ -1,20 +1,17 @@
 package io.flotilla.node.backup;
 
-import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
-import com.google.common.util.concurrent.MoreExecutors;
 import io.flotilla.node.backup.format.Waiting;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.router.PeerChannels;
 import io.flotilla.proto.internal.v1.BackupPeerServiceGrpc;
 import io.flotilla.proto.internal.v1.DamagedObject;
 import io.flotilla.proto.internal.v1.RunBackupTaskRequest;
 import io.flotilla.proto.internal.v1.RunBackupTaskResponse;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -112,22 +109,11 @@ record BackupPeers(
         BackupPeerServiceGrpc.newFutureStub(node.router().channels().detached(nodeId, null))
             .withDeadlineAfter(max.plus(MARGIN).toMillis(), TimeUnit.MILLISECONDS)
             .runBackupTask(request);
-    CompletableFuture<RunBackupTaskResponse> response = new CompletableFuture<>();
-    call.addListener(
-        () -> {
-          try {
-            response.complete(Futures.getDone(call));
-          } catch (ExecutionException | CancellationException e) {
-            response.completeExceptionally(
-                new FlotillaException(
-                    ErrorReason.ERROR_REASON_NODE_UNREACHABLE,
-                    "node "
-                        + nodeId
-                        + " does not answer: "
-                        + FlotillaException.unwrap(e).getMessage()));
-          }
-        },
-        MoreExecutors.directExecutor());
-    return response;
+    return PeerChannels.future(
+        call,
+        fault ->
+            new FlotillaException(
+                ErrorReason.ERROR_REASON_NODE_UNREACHABLE,
+                "node " + nodeId + " does not answer: " + fault.getMessage()));
   }
 }

@@ -1,11 +1,9 @@
 package io.flotilla.node.membership;
 
-import com.google.common.util.concurrent.FutureCallback;
-import com.google.common.util.concurrent.Futures;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.router.NodeChannels;
+import io.flotilla.node.router.PeerChannels;
 import io.flotilla.proto.internal.v1.EchoRequest;
-import io.flotilla.proto.internal.v1.EchoResponse;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -101,25 +99,17 @@ final class LinkProbe implements AutoCloseable {
   }
 
   private static CompletableFuture<Long> echo(ManagedChannel to, ByteString payload, long began) {
-    CompletableFuture<Long> ms = new CompletableFuture<>();
-    Futures.addCallback(
+    var call =
         PeerServiceGrpc.newFutureStub(to)
             .withDeadlineAfter(ECHO_MAX)
-            .echo(EchoRequest.newBuilder().setPayload(payload).build()),
-        new FutureCallback<>() {
-          @Override
-          public void onSuccess(@Nullable EchoResponse response) {
-            ms.complete(msSince(began));
-          }
-
-          @Override
-          public void onFailure(Throwable fault) {
-            boolean slow = Status.fromThrowable(fault).getCode() == Status.Code.DEADLINE_EXCEEDED;
-            ms.complete(slow ? msSince(began) : REFUSED);
-          }
-        },
-        Runnable::run);
-    return ms;
+            .echo(EchoRequest.newBuilder().setPayload(payload).build());
+    return PeerChannels.future(call, fault -> fault)
+        .handle(
+            (response, fault) ->
+                fault == null
+                        || Status.fromThrowable(fault).getCode() == Status.Code.DEADLINE_EXCEEDED
+                    ? msSince(began)
+                    : REFUSED);
   }
 
   private static long msSince(long nanos) {

@@ -1,12 +1,7 @@
 package io.flotilla.node.router;
 
-import static java.util.Objects.requireNonNull;
 
-import com.google.common.util.concurrent.FutureCallback;
-import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
-import com.google.common.util.concurrent.MoreExecutors;
-import com.google.protobuf.ByteString;
 import io.flotilla.node.controller.MetadataProposer;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.net.Payer;
@@ -91,7 +86,7 @@ final class MetadataClient {
 
   private CompletableFuture<MetadataOutcome> remote(
       MetadataCommand command, int leader, @Nullable Payer payer) {
-    CompletableFuture<ByteString> result = new CompletableFuture<>();
+
     ListenableFuture<ProposeMetadataResponse> call =
         router
             .channels()
@@ -99,21 +94,8 @@ final class MetadataClient {
             .withDeadlineAfter(TRY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
             .proposeMetadata(
                 ProposeMetadataRequest.newBuilder().setCommand(command.toByteString()).build());
-    Futures.addCallback(
-        call,
-        new FutureCallback<>() {
-          @Override
-          public void onSuccess(@Nullable ProposeMetadataResponse response) {
-            result.complete(requireNonNull(response).getOutcome());
-          }
-
-          @Override
-          public void onFailure(Throwable fault) {
-            result.completeExceptionally(rejection(command, leader, fault));
-          }
-        },
-        MoreExecutors.directExecutor());
-    return result.thenApply(bytes -> MetadataProposer.outcome(bytes, null));
+    return PeerChannels.future(call, fault -> rejection(command, leader, fault))
+        .thenApply(response -> MetadataProposer.outcome(response.getOutcome(), null));
   }
 
   /**

@@ -1,5 +1,8 @@
 package io.flotilla.node.router;
 
+import com.google.common.util.concurrent.FutureCallback;
+import com.google.common.util.concurrent.Futures;
+import com.google.common.util.concurrent.ListenableFuture;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.ca.NodeTls;
 import io.flotilla.node.net.Payer;
@@ -21,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +60,32 @@ public final class PeerChannels implements AutoCloseable {
     this.headers = List.of(headers);
     this.messageBytesMax = messageBytesMax;
     this.security = security;
+  }
+
+  /**
+   * A unary call as a JDK future. It completes on the channel's thread, so callbacks must not
+   * block.
+   *
+   * @param error converts the status of a failed call
+   */
+  public static <T> CompletableFuture<T> future(
+      ListenableFuture<T> call, UnaryOperator<Throwable> error) {
+    CompletableFuture<T> future = new CompletableFuture<>();
+    Futures.addCallback(
+        call,
+        new FutureCallback<T>() {
+          @Override
+          public void onSuccess(@Nullable T response) {
+            future.complete(response);
+          }
+
+          @Override
+          public void onFailure(Throwable thrown) {
+            future.completeExceptionally(error.apply(thrown));
+          }
+        },
+        Runnable::run);
+    return future;
   }
 
   /** The channel to an address for this node's own calls; connects when first used. */

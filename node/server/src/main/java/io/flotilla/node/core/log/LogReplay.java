@@ -18,8 +18,8 @@ import java.util.function.BiConsumer;
 
 /**
  * Finds the batches that a Raft group's next commands would append, with their offsets. It never
- * changes the store, keeps no batch in memory, and ignores commands that delete events. Not
- * thread-safe.
+ * changes the store, keeps no appended batch in memory, and ignores commands that delete events.
+ * Not thread-safe.
  */
 public final class LogReplay {
   private final WriteBatch rows;
@@ -35,25 +35,26 @@ public final class LogReplay {
   public void apply(ByteString command) {
     try {
       RaftGroupCommand entry = RaftGroupCommand.parseFrom(command);
-      entry.getCommandsList().forEach(each -> apply(entry, each));
+      var work = new ApplyContext.EntryWork();
+      entry.getCommandsList().forEach(each -> apply(entry, each, work));
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("a command in the Raft log cannot be read", e);
     }
   }
 
-  private void apply(RaftGroupCommand entry, PartitionCommand command) {
+  private void apply(
+      RaftGroupCommand entry, PartitionCommand command, ApplyContext.EntryWork work) {
     PartitionId partition = PartitionId.of(command.getPartitionId());
     EventLog log = logs.computeIfAbsent(partition, id -> EventLog.open(rows, id));
     long offset = log.state().getNextOffset();
-    if (command.hasAppend()) {
-      var work = new ApplyContext.EntryWork();
-      log.append(
-          new ApplyContext(log, rows, entry.getTimeUnixMs(), entry.getHistory(), 0, work),
-          command.getAppend());
-    } else if (command.hasTrim()) { // It may also correct the append time.
-      log.trim(command.getTrim().toBuilder().clearUpToOffset().build(), rows);
-    } else if (command.hasImportBatches()) {
-      log.importBatches(command.getImportBatches(), rows);
+    switch (command.getCommandCase()) {
+      case APPEND, IMPORT_BATCHES, SCHEDULE, PUBLISH_DUE, IMPORT_SCHEDULED -> {
+        var at = new ApplyContext(log, rows, entry.getTimeUnixMs(), entry.getHistory(), 0, work);
+        CommandKind.of(command).apply(at, command);
+      }
+      // A trim may also correct the append time.
+      case TRIM -> log.trim(command.getTrim().toBuilder().clearUpToOffset().build(), rows);
+      default -> {}
     }
     KeyPrefix prefix = KeyPrefix.of(rows, partition);
     long end = log.state().getNextOffset();

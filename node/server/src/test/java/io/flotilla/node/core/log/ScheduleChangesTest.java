@@ -20,6 +20,7 @@ import io.flotilla.proto.state.v1.ScheduleRoute;
 import io.flotilla.proto.state.v1.ScheduleState;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -171,5 +172,17 @@ class ScheduleChangesTest {
     apply(cancel("a"));
     assertThat(apply(inP0().setImportScheduled(page)).getError())
         .isEqualTo(ERROR_REASON_POLICY_VIOLATION);
+  }
+
+  @Test
+  void anExportFindsThePublishedEventsThatAreOnlyInTheRaftLog() {
+    apply(add("stored", 1));
+    List<Long> offsets = new ArrayList<>();
+    LogReplay replay =
+        new LogReplay(machine.store, (id, batch) -> offsets.add(batch.getBaseOffset()));
+
+    replay.apply(Machine.command(1, add("logged", 1).build(), publish().build()).toByteString());
+
+    assertThat(offsets).containsExactly(0L, 1L);
   }
 }

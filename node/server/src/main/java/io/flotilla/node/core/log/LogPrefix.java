@@ -64,9 +64,22 @@ record LogPrefix(KeyPrefix prefix, PartitionState state, WriteBatch batch) {
       boolean inNoBatch = upTo == state.getNextOffset() || (beforeGap && isInGap(upTo));
       removeLocal(inNoBatch ? upTo : firstKept(batch, prefix, upTo), after.clearLocalStartOffset());
     }
-    SegmentChanges segments = new SegmentChanges(prefix, after.build(), batch);
-    segments.trimmed(start);
-    return segments.state();
+    if (state.getBackup().getSavedOffset() > start) {
+      new SegmentRows(batch, prefix).visit(start, old -> removeIfTrimmed(old, after));
+    }
+    return after.build();
+  }
+
+  /** Removes a segment of the backup from the list if it is entirely below the new log start. */
+  private boolean removeIfTrimmed(Segment old, PartitionState.Builder after) {
+    if (old.getEndOffset() > after.getLogStartOffset()) {
+      return false;
+    }
+    batch.delete(Table.HISTORIES, SegmentRows.key(prefix, old.getFirstOffset()));
+    after.getBackupBuilder().setSegmentBytes(after.getBackup().getSegmentBytes() - old.getBytes());
+    after.setStoredBytes(after.getStoredBytes() - old.getEvictedBytes());
+    after.setEvictedBytes(after.getEvictedBytes() - old.getEvictedBytes());
+    return true;
   }
 
   private boolean isInGap(long offset) {

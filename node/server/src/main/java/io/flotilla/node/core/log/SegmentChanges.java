@@ -35,7 +35,7 @@ final class SegmentChanges {
   private final BackupProgress.Builder progress;
   private final PartitionState.Builder after;
 
-  SegmentChanges(KeyPrefix prefix, PartitionState log, WriteBatch batch) {
+  private SegmentChanges(KeyPrefix prefix, PartitionState log, WriteBatch batch) {
     this.prefix = prefix;
     this.log = log;
     this.batch = batch;
@@ -55,7 +55,7 @@ final class SegmentChanges {
   }
 
   /** The log's state after the change. */
-  PartitionState state() {
+  private PartitionState state() {
     return progress.getRun() == 0 ? log : after.setBackup(progress).build();
   }
 
@@ -191,24 +191,6 @@ final class SegmentChanges {
         && (old.getRemovedEvents() == next.getRemovedEvents()
             || before == null
             || before.getRemovedEvents() == next.getRemovedEvents());
-  }
-
-  /** Removes the segments that are entirely below the log start, which has risen. */
-  void trimmed(long startBefore) {
-    if (progress.getSavedOffset() <= startBefore) {
-      return;
-    }
-    rows.visit(
-        startBefore,
-        old -> {
-          boolean gone = old.getEndOffset() <= log.getLogStartOffset();
-          if (gone) {
-            remove(old);
-            after.setStoredBytes(after.getStoredBytes() - old.getEvictedBytes());
-            after.setEvictedBytes(after.getEvictedBytes() - old.getEvictedBytes());
-          }
-          return gone;
-        });
   }
 
   private void put(Segment segment) {

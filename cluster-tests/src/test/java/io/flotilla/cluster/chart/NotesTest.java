@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.marcnuri.helm.Helm;
 import com.marcnuri.helm.InstallCommand;
 import io.flotilla.cli.Main;
+import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Terminal;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -52,14 +53,14 @@ class NotesTest {
       while (word.find()) {
         words.add(word.group(1) == null ? word.group(2) : word.group(1));
       }
-      words.addAll(List.of("--output", "schema")); // Parses it without running it.
+      words.addAll(List.of("--server", "localhost:1")); // Nothing listens there.
       ByteArrayOutputStream err = new ByteArrayOutputStream();
       Terminal terminal =
           new Terminal(
               InputStream.nullInputStream(), new ByteArrayOutputStream(), err, "", Map.of());
       assertThat(Main.run(words.toArray(String[]::new), terminal))
           .as(command + ": " + err.toString(StandardCharsets.UTF_8))
-          .isZero();
+          .isEqualTo(ExitCode.UNREACHABLE.number());
     }
   }
 

@@ -3,7 +3,6 @@ package io.flotilla.cli;
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import java.util.Locale;
 import picocli.AutoComplete;
@@ -48,11 +47,8 @@ final class CompletionCommand extends Action<CompletionCommand.Output> {
     }
   }
 
-  @Doc("A script for a shell.")
-  record Output(
-      @Doc("bash, zsh or fish.") String shell,
-      @Doc("How to load the script in every new shell.") String use,
-      @Doc("The script.") String script) {}
+  /** A script for a shell. */
+  record Output(String shell, String use, String script) {}
 
   @Spec CommandSpec spec = CommandSpec.create();
 

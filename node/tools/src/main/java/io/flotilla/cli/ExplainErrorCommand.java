@@ -5,7 +5,6 @@ import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -32,16 +31,14 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla explain partition", "flotilla help"})
 final class ExplainErrorCommand extends Action<List<ExplainErrorCommand.Row>> {
 
-  /** One reason. */
-  @Doc("An error reason.")
+  /** An error reason. */
   record Row(
-      @Doc("Its name, as shown in brackets in an error message.") String reason,
-      @Doc("The gRPC status of the call; null if only the command line reports this reason.")
-          @Nullable String status,
-      @Doc("The exit code of a command that fails with it.") int exitCode,
-      @Doc("Why it happens.") String because,
-      @Doc("What to do about it.") String hint,
-      @Doc("Whether to retry the call.") String retry) {}
+      String reason,
+      @Nullable String status,
+      int exitCode,
+      String because,
+      String hint,
+      String retry) {}
 
   private static final String PREFIX = "ERROR_REASON_";
   private static final String NEVER = "no: the request or the state must change first";

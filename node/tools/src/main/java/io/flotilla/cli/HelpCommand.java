@@ -4,7 +4,6 @@ import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.HelpLayout;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import java.util.List;
 import picocli.CommandLine;
@@ -23,13 +22,12 @@ import picocli.CommandLine.Spec;
     seeAlso = {"flotilla --help"})
 final class HelpCommand extends Action<HelpCommand.Output> {
 
-  @Doc("A command.")
   record Output(
-      @Doc("Its full name.") String command,
-      @Doc("What it does.") String summary,
-      @Doc("Example command lines.") List<String> examples,
-      @Doc("Its subcommands.") List<String> subcommands,
-      @Doc("The full help text.") String text) {}
+      String command,
+      String summary,
+      List<String> examples,
+      List<String> subcommands,
+      String text) {}
 
   @Spec CommandSpec spec = CommandSpec.create();
 

@@ -3,7 +3,6 @@ package io.flotilla.cli;
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,11 +16,7 @@ final class VersionCommand extends Action<VersionCommand.Output> {
 
   private static final String BUILD = "/META-INF/maven/io.flotilla/flotilla-tools/pom.properties";
 
-  @Doc("Version information.")
-  record Output(
-      @Doc("Version of this program.") String version,
-      @Doc("Version of the Java runtime.") String java,
-      @Doc("Operating system and processor.") String platform) {}
+  record Output(String version, String java, String platform) {}
 
   @Override
   protected ExitCode run(Printer printer) throws IOException {

@@ -2,8 +2,6 @@ package io.flotilla.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.CommandTable;
 import io.flotilla.cli.command.HelpLayout;
@@ -116,29 +114,11 @@ final class AllCommandsTest {
 
   @ParameterizedTest
   @MethodSource("actions")
-  void outputCanBeChosenAndHasASchema(CommandLine command) throws Exception {
+  void outputCanBeChosen(CommandLine command) {
     assertThat(command.getCommandSpec().findOption("--output")).isNotNull();
     assertThat(command.getCommandSpec().findOption("-o")).isNotNull();
 
     Object user = command.getCommandSpec().userObject();
     assertThat(user).isInstanceOf(Action.class);
-    List<String> words = new ArrayList<>(List.of(Words.of(HelpLayout.examplesOf(command).get(0))));
-    words.addAll(
-        words.contains("--") ? words.indexOf("--") : words.size(), List.of("--output", "schema"));
-    CommandLineRun run = CommandLineRun.of(words.toArray(String[]::new));
-
-    assertThat(run.exitCode()).as(run.err()).isZero();
-    JsonNode schema = new ObjectMapper().readTree(run.out());
-    JsonNode record = schema.has("items") ? schema.get("items") : schema;
-    assertThat(record.get("type").asText()).isEqualTo("object");
-    assertThat(record.get("description").asText()).isNotEmpty();
-    record
-        .get("properties")
-        .properties()
-        .forEach(
-            field ->
-                assertThat(field.getValue().path("description").asText())
-                    .as(words + " " + field.getKey())
-                    .isNotEmpty());
   }
 }

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.flotilla.cli.command.HelpLayout;
+import com.google.common.reflect.TypeToken;
+import io.flotilla.cli.command.Action;
+import io.flotilla.cli.output.Schema;
 import java.io.IOException;
+import java.lang.reflect.Type;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
@@ -60,25 +60,11 @@ final class SchemasTest {
             });
   }
 
-  /** The schema without its descriptions, which may change. */
-  private static JsonNode schema(CommandLine command) throws IOException {
-    List<String> words = new ArrayList<>(List.of(Words.of(HelpLayout.examplesOf(command).get(0))));
-    words.addAll(
-        words.contains("--") ? words.indexOf("--") : words.size(), List.of("--output", "schema"));
-    CommandLineRun run = CommandLineRun.of(words.toArray(String[]::new));
-    assertThat(run.exitCode()).as(run.err()).isZero();
-    JsonNode schema = JSON.readTree(run.out());
-    withoutSentences(schema);
-    return schema;
-  }
-
-  private static void withoutSentences(JsonNode schema) {
-    if (schema instanceof ObjectNode object && !object.path("description").isObject()) {
-      object.remove("description");
-    }
-    schema.path("properties").forEach(SchemasTest::withoutSentences);
-    if (schema.has("items")) {
-      withoutSentences(schema.get("items"));
-    }
+  private static JsonNode schema(CommandLine command) {
+    Type output =
+        TypeToken.of(command.getCommandSpec().userObject().getClass())
+            .resolveType(Action.class.getTypeParameters()[0])
+            .getType();
+    return JSON.valueToTree(Schema.of(output));
   }
 }

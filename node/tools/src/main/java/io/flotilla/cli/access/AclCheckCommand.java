@@ -3,7 +3,6 @@ package io.flotilla.cli.access;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.AccessCheck;
 import io.flotilla.client.FlotillaClient;
@@ -19,10 +18,8 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla acl list"})
 final class AclCheckCommand extends ClusterAction<AclCheckCommand.Output> {
 
-  @Doc("Whether a user may perform an operation.")
-  record Output(
-      @Doc("Whether the operation is allowed.") boolean allowed,
-      @Doc("The rule that decides.") String because) {}
+  /** Whether a user may perform an operation. */
+  record Output(boolean allowed, String because) {}
 
   @Parameters(index = "0", paramLabel = "USER", description = "The user.")
   String user = "";

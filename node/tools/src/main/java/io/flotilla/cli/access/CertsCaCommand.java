@@ -6,7 +6,6 @@ import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.settings.Logins;
 import java.io.IOException;
@@ -33,11 +32,8 @@ import picocli.CommandLine.Option;
     seeAlso = {"flotilla certs init", "flotilla login"})
 final class CertsCaCommand extends Action<CertsCaCommand.Output> {
 
-  @Doc("The CA of the nodes' certificates.")
-  record Output(
-      @Doc("The CA's certificate, PEM.") String ca,
-      @Doc("The CA's fingerprint, for `flotilla login --ca`.") String fingerprint,
-      @Doc("When it expires.") Instant validUntil) {}
+  /** The CA of the nodes' certificates. */
+  record Output(String ca, String fingerprint, Instant validUntil) {}
 
   static final String FILE =
       "The cluster file. Default: FLOTILLA_SECURITY_CLUSTER_FILE, or ./cluster.pem.";

@@ -5,7 +5,6 @@ import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,12 +26,8 @@ import picocli.CommandLine.Option;
     seeAlso = {"flotilla node run", "flotilla user create"})
 final class CertsInitCommand extends Action<CertsInitCommand.Output> {
 
-  @Doc("The cluster file that was created.")
-  record Output(
-      @Doc("Its path.") String file,
-      @Doc("The CA's fingerprint, for `flotilla login --ca`.") String fingerprint,
-      @Doc("When it expires.") Instant validUntil,
-      @Doc("False with --once, if the file already existed.") boolean made) {}
+  /** The cluster file that was created. */
+  record Output(String file, String fingerprint, Instant validUntil, boolean made) {}
 
   @Option(names = "--file", paramLabel = "FILE", description = "Default: ./cluster.pem.")
   Path file = Path.of(ClusterFile.NAME);

@@ -3,7 +3,6 @@ package io.flotilla.cli.access;
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,8 +25,8 @@ import picocli.CommandLine.Option;
     seeAlso = {"flotilla certs ca"})
 final class CertsMetricsTokenCommand extends Action<CertsMetricsTokenCommand.Output> {
 
-  @Doc("The token that Prometheus uses to scrape metrics.")
-  record Output(@Doc("The token.") String token) {}
+  /** The token that Prometheus uses to scrape metrics. */
+  record Output(String token) {}
 
   @Option(names = "--file", paramLabel = "FILE", description = CertsCaCommand.FILE)
   @Nullable Path file;

@@ -6,7 +6,6 @@ import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.settings.Logins;
 import io.flotilla.client.FlotillaClient;
@@ -49,11 +48,8 @@ final class CertsRotateCommand extends ClusterAction<CertsRotateCommand.Output> 
           "flotilla certs rotate --step 3; users must run flotilla login again",
           "nothing: the CA is replaced");
 
-  @Doc("A step of a CA rotation.")
-  record Output(
-      @Doc("The cluster file.") String file,
-      @Doc("Which step: 1 to 3.") int step,
-      @Doc("False with --dry-run.") boolean done) {}
+  /** A step of a CA rotation. */
+  record Output(String file, int step, boolean done) {}
 
   @Option(names = "--file", paramLabel = "FILE", description = CertsCaCommand.FILE)
   @Nullable Path file;

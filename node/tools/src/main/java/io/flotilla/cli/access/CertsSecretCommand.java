@@ -5,7 +5,6 @@ import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,8 +29,8 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla certs init"})
 final class CertsSecretCommand extends Action<CertsSecretCommand.Output> {
 
-  @Doc("A Kubernetes Secret for the cluster file.")
-  record Output(@Doc("Its name.") String name, @Doc("False if it already existed.") boolean made) {}
+  /** A Kubernetes Secret for the cluster file. */
+  record Output(String name, boolean made) {}
 
   @Parameters(paramLabel = "NAME", description = "The name of the Secret, in the pod's namespace.")
   String name = "";

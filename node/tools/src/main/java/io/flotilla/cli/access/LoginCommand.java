@@ -8,7 +8,6 @@ import io.flotilla.cli.command.LibraryLogs;
 import io.flotilla.cli.command.ServerOptions;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.settings.Logins;
@@ -47,11 +46,8 @@ public final class LoginCommand extends Action<LoginCommand.Output> {
 
   private static final Duration CALL_MAX = Duration.ofSeconds(10);
 
-  @Doc("The login that was saved for a server.")
-  record Output(
-      @Doc("The server.") String server,
-      @Doc("The user that the token belongs to.") String user,
-      @Doc("Its roles.") List<String> roles) {}
+  /** The login that was saved for a server. */
+  record Output(String server, String user, List<String> roles) {}
 
   @Parameters(paramLabel = "HOST:PORT", description = "A node of the cluster.")
   String server = "";

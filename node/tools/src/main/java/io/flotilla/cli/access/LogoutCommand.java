@@ -3,7 +3,6 @@ package io.flotilla.cli.access;
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.settings.Logins;
 import java.io.IOException;
@@ -17,10 +16,8 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla login"})
 public final class LogoutCommand extends Action<LogoutCommand.Output> {
 
-  @Doc("The login that was removed.")
-  record Output(
-      @Doc("The server.") String server,
-      @Doc("False: this user was not logged in there.") boolean forgotten) {}
+  /** The login that was removed. */
+  record Output(String server, boolean forgotten) {}
 
   @Parameters(paramLabel = "HOST:PORT", description = "The server, as given to flotilla login.")
   String server = "";

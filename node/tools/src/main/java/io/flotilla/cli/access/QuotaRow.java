@@ -1,6 +1,5 @@
 package io.flotilla.cli.access;
 
-import io.flotilla.cli.output.Doc;
 import io.flotilla.client.Quota;
 import io.flotilla.text.DisplayFormat;
 import java.util.ArrayList;
@@ -13,12 +12,11 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /** A quota as the command line prints and parses it. */
-@Doc("A quota. The limits apply on each node.")
 record QuotaRow(
-    @Doc("Bytes published per second, if set.") @Nullable Long publishRate,
-    @Doc("Bytes read per second, if set.") @Nullable Long readRate,
-    @Doc("Calls per second, if set.") @Nullable Long requestRate,
-    @Doc("Open streams, if set.") @Nullable Long streams) {
+    @Nullable Long publishRate,
+    @Nullable Long readRate,
+    @Nullable Long requestRate,
+    @Nullable Long streams) {
 
   private static final Pattern AMOUNT = Pattern.compile("(\\d{1,18})([a-zA-Z]*)");
   private static final Map<String, Long> BYTE_UNITS =

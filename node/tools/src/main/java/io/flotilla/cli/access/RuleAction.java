@@ -2,7 +2,6 @@ package io.flotilla.cli.access;
 
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.AccessRule;
 import io.flotilla.client.FlotillaClient;
@@ -13,13 +12,7 @@ import picocli.CommandLine.Parameters;
 /** Adds or removes an ACL rule. */
 abstract class RuleAction extends ClusterAction<List<RuleAction.Row>> {
 
-  /** One rule. */
-  @Doc("A rule.")
-  record Row(
-      @Doc("The principal: a user, role:NAME, or * for all users.") String who,
-      @Doc("allow or deny.") String effect,
-      @Doc("The operation, such as read.") String operation,
-      @Doc("The resource, such as topic:orders. A trailing * matches a prefix.") String resource) {
+  record Row(String who, String effect, String operation, String resource) {
 
     static Row of(String who, AccessRule rule) {
       return new Row(

@@ -2,7 +2,6 @@ package io.flotilla.cli.access;
 
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.WatchableAction;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
@@ -45,27 +44,19 @@ final class SecurityStatusCommand extends WatchableAction<SecurityStatusCommand.
   private static final String OBSERVE = "observe";
   private static final int FINGERPRINT_CHARS = 19;
 
-  @Doc("How the cluster is secured.")
-  record Output(
-      @Doc("Its nodes.") List<Node> nodes,
-      @Doc("Users and roles that may change users and rules.") List<String> administrators,
-      @Doc("Calls that nodes in observe mode would have rejected, newest first.")
-          List<Rejected> wouldReject) {}
+  /** How the cluster is secured. */
+  record Output(List<Node> nodes, List<String> administrators, List<Rejected> wouldReject) {}
 
-  @Doc("How a node is secured.")
+  /** How a node is secured. */
   record Node(
-      @Doc("Its id.") int node,
-      @Doc("none, observe or enforce; empty if the node does not respond.") String mode,
-      @Doc("When its certificate expires.") @Nullable Instant certificateUntil,
-      @Doc("Fingerprints of the CAs that it trusts.") List<String> authorities,
-      @Doc("Warnings about this node.") List<String> warnings) {}
+      int node,
+      String mode,
+      @Nullable Instant certificateUntil,
+      List<String> authorities,
+      List<String> warnings) {}
 
-  @Doc("Calls that would be rejected.")
-  record Rejected(
-      @Doc("The caller; anonymous if unknown.") String user,
-      @Doc("The caller's address.") String address,
-      @Doc("The reason, and how to allow the calls.") String message,
-      @Doc("When the last such call was seen.") Instant last) {}
+  /** Calls that would be rejected. */
+  record Rejected(String user, String address, String message, Instant last) {}
 
   @Option(
       names = "--since",

@@ -3,7 +3,6 @@ package io.flotilla.cli.access;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.Quota;
@@ -32,8 +31,8 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla user list", "flotilla acl allow"})
 final class UserAlterCommand extends ClusterAction<UserAlterCommand.Output> {
 
-  @Doc("The user or role that was changed.")
-  record Output(@Doc("The user, role:NAME, or *.") String name) {}
+  /** The user or role that was changed. */
+  record Output(String name) {}
 
   @Parameters(
       paramLabel = "WHO",

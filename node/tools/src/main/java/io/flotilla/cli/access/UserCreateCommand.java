@@ -3,7 +3,6 @@ package io.flotilla.cli.access;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.AccessRule;
 import io.flotilla.client.FlotillaClient;
@@ -31,10 +30,8 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla acl allow", "flotilla login"})
 final class UserCreateCommand extends ClusterAction<UserCreateCommand.Output> {
 
-  @Doc("A new user.")
-  record Output(
-      @Doc("Its name.") String name,
-      @Doc("Its authentication token. It cannot be retrieved later.") String token) {}
+  /** A new user. */
+  record Output(String name, String token) {}
 
   @Parameters(paramLabel = "NAME", description = "Letters, digits, '.', '_' and '-'.")
   String name = "";

@@ -4,7 +4,6 @@ import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.TypedName;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FlotillaClient;
 import java.io.IOException;
@@ -17,8 +16,8 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla user lock"})
 final class UserDeleteCommand extends ClusterAction<UserDeleteCommand.Output> {
 
-  @Doc("The user that was deleted.")
-  record Output(@Doc("Its name.") String name) {}
+  /** The user that was deleted. */
+  record Output(String name) {}
 
   @Parameters(paramLabel = "NAME", description = "The user.")
   String name = "";

@@ -2,7 +2,6 @@ package io.flotilla.cli.access;
 
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.WatchableAction;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
@@ -18,16 +17,15 @@ import java.util.List;
     seeAlso = {"flotilla acl list"})
 final class UserListCommand extends WatchableAction<List<UserListCommand.Row>> {
 
-  /** One user. */
-  @Doc("A user; or role:NAME or *, if it has a quota.")
+  /** A user; or role:NAME or *, if it has a quota. */
   record Row(
-      @Doc("Its name.") String name,
-      @Doc("Its roles.") List<String> roles,
-      @Doc("Whether the user is locked out.") boolean locked,
-      @Doc("Ids of its tokens. In a token, the id follows flt_.") List<String> tokens,
-      @Doc("How many rules it has of its own.") int rules,
-      @Doc("When it was created.") Instant created,
-      @Doc("Its own quota.") QuotaRow quota) {}
+      String name,
+      List<String> roles,
+      boolean locked,
+      List<String> tokens,
+      int rules,
+      Instant created,
+      QuotaRow quota) {}
 
   @Override
   protected String intent() {

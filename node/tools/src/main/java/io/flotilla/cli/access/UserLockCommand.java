@@ -3,7 +3,6 @@ package io.flotilla.cli.access;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FlotillaClient;
 import picocli.CommandLine.Command;
@@ -22,9 +21,8 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla user list", "flotilla user delete"})
 final class UserLockCommand extends ClusterAction<UserLockCommand.Output> {
 
-  @Doc("Whether a user is locked out.")
-  record Output(
-      @Doc("The user.") String name, @Doc("Whether the user is locked out.") boolean locked) {}
+  /** Whether a user is locked out. */
+  record Output(String name, boolean locked) {}
 
   @Parameters(paramLabel = "NAME", description = "The user, or external users such as 'oidc:*'.")
   String name = "";

@@ -3,7 +3,6 @@ package io.flotilla.cli.access;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FlotillaClient;
 import org.jspecify.annotations.Nullable;
@@ -23,11 +22,8 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla user list"})
 final class UserTokenCommand extends ClusterAction<UserTokenCommand.Output> {
 
-  @Doc("The change to a user's tokens.")
-  record Output(
-      @Doc("The user.") String name,
-      @Doc("The new token; null if none was created.") @Nullable String token,
-      @Doc("The id of the revoked token; null: none.") @Nullable String deleted) {}
+  /** The change to a user's tokens. */
+  record Output(String name, @Nullable String token, @Nullable String deleted) {}
 
   @Parameters(paramLabel = "NAME", description = "The user.")
   String name = "";

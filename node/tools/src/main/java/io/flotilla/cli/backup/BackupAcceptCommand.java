@@ -4,7 +4,6 @@ import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.TypedName;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.BackupPoint;
@@ -32,14 +31,13 @@ import picocli.CommandLine.Option;
     seeAlso = {"flotilla backup status", "flotilla cluster clone"})
 final class BackupAcceptCommand extends ClusterAction<BackupAcceptCommand.Output> {
 
-  @Doc("What another copy of this cluster has written.")
+  /** What another copy of this cluster has written. */
   record Output(
-      @Doc("How many points; 0 if there is nothing to accept.") long points,
-      @Doc("Its newest point; null if there is none.") @Nullable PointOutput newest,
-      @Doc("Topics of that point that this cluster does not have; at most 100.")
-          List<String> topics,
-      @Doc("How long its points are kept; null if there are none.") @Nullable Instant keptUntil,
-      @Doc("False with --dry-run, or if there is nothing to accept.") boolean accepted) {
+      long points,
+      @Nullable PointOutput newest,
+      List<String> topics,
+      @Nullable Instant keptUntil,
+      boolean accepted) {
 
     static Output of(Backups.ForeignPoints found, boolean accepted) {
       BackupPoint newest = found.newest();

@@ -4,7 +4,6 @@ import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.TypedName;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
@@ -29,10 +28,8 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla backup status", "flotilla topic describe"})
 final class BackupEvictCommand extends ClusterAction<BackupEvictCommand.Output> {
 
-  @Doc("What has left the nodes' disks.")
-  record Output(
-      @Doc("The topic's name.") String name,
-      @Doc("The bytes, counted for one replica.") long evictedBytes) {}
+  /** What has left the nodes' disks. */
+  record Output(String name, long evictedBytes) {}
 
   @Parameters(paramLabel = "TOPIC", description = "The topic.")
   String name = "";

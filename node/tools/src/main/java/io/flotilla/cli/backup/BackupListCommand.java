@@ -3,7 +3,6 @@ package io.flotilla.cli.backup;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
@@ -26,25 +25,21 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla topic restore", "flotilla cluster restore"})
 final class BackupListCommand extends ClusterAction<BackupListCommand.Output> {
 
-  @Doc("The backups at a URL.")
-  record Output(
-      @Doc("The URL.") String url,
-      @Doc("Its clusters, by id; at most 100.") List<ClusterRow> clusters) {}
+  /** The backups at a URL. */
+  record Output(String url, List<ClusterRow> clusters) {}
 
-  @Doc("The backup of one cluster.")
+  /** The backup of one cluster. */
   record ClusterRow(
-      @Doc("Its id, for --cluster-id.") String clusterId,
-      @Doc("Whether it is the cluster that responded.") boolean own,
-      @Doc("How many points it has.") long points,
-      @Doc("When its oldest point ended; null if there is none.") @Nullable Instant oldest,
-      @Doc("Its newest point; null if there is none.") @Nullable PointOutput newest,
-      @Doc("When its newest whole point ended; null if there is none.")
-          @Nullable Instant newestWhole,
-      @Doc("The topics of its newest point, and deleted ones; at most 5,000.")
-          List<TopicRow> topics,
-      @Doc("How many topics match, also those that are not listed.") int topicCount,
-      @Doc("The newest point of another copy of that cluster; empty if none.") String foreignPoint,
-      @Doc("Why its newest point cannot be read; empty if it can.") String problem) {
+      String clusterId,
+      boolean own,
+      long points,
+      @Nullable Instant oldest,
+      @Nullable PointOutput newest,
+      @Nullable Instant newestWhole,
+      List<TopicRow> topics,
+      int topicCount,
+      String foreignPoint,
+      String problem) {
 
     static ClusterRow of(BackupList.Cluster one) {
       BackupPoint newest = one.newest();
@@ -62,13 +57,8 @@ final class BackupListCommand extends ClusterAction<BackupListCommand.Output> {
     }
   }
 
-  @Doc("A topic in a backup.")
-  record TopicRow(
-      @Doc("Its name.") String name,
-      @Doc("Its id in the cluster that wrote the backup, for --id.") long topicId,
-      @Doc("How many partitions.") int partitions,
-      @Doc("When the last point that has it ended; null if it was not deleted.")
-          @Nullable Instant lastPoint) {
+  /** A topic in a backup. */
+  record TopicRow(String name, long topicId, int partitions, @Nullable Instant lastPoint) {
 
     static TopicRow of(BackupList.Topic one) {
       return new TopicRow(one.name(), one.topicId(), one.partitionCount(), one.lastPoint());

@@ -4,7 +4,6 @@ import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.Progress;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.BackupVerification;
@@ -32,17 +31,16 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla backup list", "flotilla verify"})
 final class BackupVerifyCommand extends ClusterAction<BackupVerifyCommand.Output> {
 
-  @Doc("The result of verifying a point.")
+  /** The result of verifying a point. */
   record Output(
-      @Doc("The URL.") String url,
-      @Doc("The cluster that wrote the point.") String clusterId,
-      @Doc("The point.") PointOutput point,
-      @Doc("How many partitions it has.") int partitions,
-      @Doc("How many events were read.") long events,
-      @Doc("Their bytes, after compression.") long bytes,
-      @Doc("Whether a restore would be complete.") boolean restorable,
-      @Doc("What a restore would lack, with objects and offsets; at most 100.")
-          List<String> problems) {}
+      String url,
+      String clusterId,
+      PointOutput point,
+      int partitions,
+      long events,
+      long bytes,
+      boolean restorable,
+      List<String> problems) {}
 
   @Parameters(
       paramLabel = "URL",

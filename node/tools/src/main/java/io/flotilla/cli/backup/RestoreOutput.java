@@ -1,7 +1,6 @@
 package io.flotilla.cli.backup;
 
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.Restore;
 import java.time.Instant;
@@ -11,25 +10,21 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** The output of the commands that restore or promote. */
-@Doc("A restore of a topic or a cluster.")
 public record RestoreOutput(
-    @Doc("Its id as an operation; empty with --dry-run.") String id,
-    @Doc("planned, running, failed, following, done or cancelled.") String state,
-    @Doc("The URL that it reads.") String url,
-    @Doc("The cluster that wrote the backup.") String clusterId,
-    @Doc("The point that it restores; for a standby, the last one that it has imported.")
-        PointOutput point,
-    @Doc("The name of the new topic; empty for the whole cluster.") String topic,
-    @Doc("Whether it makes this cluster a standby.") boolean follow,
-    @Doc("How many of its topics are complete.") int topicsDone,
-    @Doc("How many topics it has.") int topics,
-    @Doc("The approximate bytes of its events, on one replica; 0 if not known yet.") long bytes,
-    @Doc("Why it waits or has failed, and what to do; empty if nothing is in the way.")
-        String obstacle,
-    @Doc("What a partial restore lacks; at most 100.") List<String> gaps,
-    @Doc("What differs from the source or does not fit; at most 100.") List<String> warnings,
-    @Doc("A standby has all that its source had acknowledged before this time; otherwise null.")
-        @Nullable Instant reached) {
+    String id,
+    String state,
+    String url,
+    String clusterId,
+    PointOutput point,
+    String topic,
+    boolean follow,
+    int topicsDone,
+    int topics,
+    long bytes,
+    String obstacle,
+    List<String> gaps,
+    List<String> warnings,
+    @Nullable Instant reached) {
 
   public static RestoreOutput of(Restore restore) {
     return new RestoreOutput(

@@ -1,7 +1,6 @@
 package io.flotilla.cli.backup;
 
 import io.flotilla.cli.command.DurationConverter;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.BackupStatus;
 import io.flotilla.text.DisplayFormat;
@@ -12,46 +11,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The output of {@code backup start}, {@code status} and {@code stop}. */
-@Doc("The state of this cluster's backup.")
 record StatusOutput(
-    @Doc("Whether it runs.") boolean running,
-    @Doc("Its URL; empty if it never ran.") String url,
-    @Doc("The folder below the URL: the id of the cluster that started it.") String clusterId,
-    @Doc("How long a point stays restorable.") long keepMs,
-    @Doc("The time between two points.") long intervalMs,
-    @Doc("When it was started; null if it never ran.") @Nullable Instant started,
-    @Doc("The oldest point, or the last loss if that is later; null if none is known.")
-        @Nullable Instant restorableFrom,
-    @Doc("All that was acknowledged before this time is restorable; null if not known.")
-        @Nullable Instant restorableTo,
-    @Doc("The time since restorable_to, by the cluster's clock; null if not known.")
-        @Nullable Long lagMs,
-    @Doc("Why no point was written, or events are not evicted; empty without a fault.")
-        String problem,
-    @Doc("The Raft groups that were behind in the last round; at most 100.") List<Behind> behind,
-    @Doc("When old objects were last deleted; null: never.") @Nullable Instant collected,
-    @Doc("Why old objects are not deleted; empty if they are.") String collectorProblem,
-    @Doc("A point that another copy of this cluster has written; empty if none.")
-        String foreignPoint,
-    @Doc("Objects that are missing or damaged, and not replaced yet; at most 100.")
-        List<String> lostObjects,
-    @Doc("Events that were deleted before their upload, since the metadata leader began.")
-        long missedEvents,
-    @Doc("How many topics were created with backup=false.") int excludedTopics,
-    @Doc("When it was stopped; null if it runs, or never ran.") @Nullable Instant stopped,
-    @Doc("A shorter window that is not in force yet; 0 if none.") long nextKeepMs,
-    @Doc("When that takes effect; null if there is none.") @Nullable Instant nextKeepFrom,
-    @Doc("The last object that was found missing or damaged within the window; empty if none.")
-        String loss,
-    @Doc("When that was. Earlier points may need it. Null if there is none.")
-        @Nullable Instant lossAt) {
+    boolean running,
+    String url,
+    String clusterId,
+    long keepMs,
+    long intervalMs,
+    @Nullable Instant started,
+    @Nullable Instant restorableFrom,
+    @Nullable Instant restorableTo,
+    @Nullable Long lagMs,
+    String problem,
+    List<Behind> behind,
+    @Nullable Instant collected,
+    String collectorProblem,
+    String foreignPoint,
+    List<String> lostObjects,
+    long missedEvents,
+    int excludedTopics,
+    @Nullable Instant stopped,
+    long nextKeepMs,
+    @Nullable Instant nextKeepFrom,
+    String loss,
+    @Nullable Instant lossAt) {
 
-  @Doc("A Raft group whose newest events are not restorable.")
-  record Behind(
-      @Doc("Its number.") long raftGroup,
-      @Doc("Its partitions.") String what,
-      @Doc("Why it is behind.") String why,
-      @Doc("Bytes of events that wait for their upload; 0 if not known.") long waitingBytes) {
+  /** A Raft group whose newest events are not restorable. */
+  record Behind(long raftGroup, String what, String why, long waitingBytes) {
 
     String text() {
       return what

@@ -1,17 +1,10 @@
 package io.flotilla.cli.bench;
 
-import io.flotilla.cli.output.Doc;
 import java.util.Locale;
 import org.HdrHistogram.Histogram;
 
 /** Percentiles of latencies. */
-@Doc("Latency percentiles, in milliseconds.")
-public record Percentiles(
-    @Doc("The median.") double p50Ms,
-    @Doc("The 90th percentile.") double p90Ms,
-    @Doc("The 99th percentile.") double p99Ms,
-    @Doc("The 99.9th percentile.") double p999Ms,
-    @Doc("The maximum.") double maxMs) {
+public record Percentiles(double p50Ms, double p90Ms, double p99Ms, double p999Ms, double maxMs) {
 
   /**
    * The percentiles of all recorded values.

@@ -1,16 +1,11 @@
 package io.flotilla.cli.bench;
 
-import io.flotilla.cli.output.Doc;
 import java.util.List;
 import java.util.Locale;
 
-/** Events and bytes per second, over the time windows of a measurement. */
-@Doc("Throughput: the median of the time windows of one run. 1 MB is 1,000,000 bytes of values.")
+/** Events and bytes per second: the median over the time windows of a measurement. */
 public record Throughput(
-    @Doc("Events per second, median.") double eventsPerSecond,
-    @Doc("MB per second, median.") double mbPerSecond,
-    @Doc("MB per second in the slowest window.") double mbPerSecondMin,
-    @Doc("MB per second in the fastest window.") double mbPerSecondMax) {
+    double eventsPerSecond, double mbPerSecond, double mbPerSecondMin, double mbPerSecondMax) {
 
   /** One window. */
   public record Window(double seconds, long events, long bytes) {

@@ -4,7 +4,6 @@ import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.Progress;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
@@ -28,20 +27,17 @@ import picocli.CommandLine.Option;
     seeAlso = {"flotilla cluster describe", "flotilla node drain"})
 final class ClusterBalanceCommand extends ClusterAction<ClusterBalanceCommand.Output> {
 
-  @Doc("Replicas that are moving to other nodes, or need to move.")
-  record Output(
-      @Doc("The moves: first those in progress, then planned ones, then blocked ones.")
-          List<Move> moves) {}
+  /** Replicas that are moving to other nodes, or need to move. */
+  record Output(List<Move> moves) {}
 
   /** The replicas of one Raft group. */
-  @Doc("A move of a Raft group's replicas to other nodes.")
   record Move(
-      @Doc("A description of the group's partitions.") String what,
-      @Doc("The nodes that have its replicas.") List<Integer> from,
-      @Doc("The target nodes.") List<Integer> to,
-      @Doc("Bytes of a replica; 0: not known yet.") long replicaBytes,
-      @Doc("moving, planned or waiting.") String state,
-      @Doc("Why the move is waiting; empty if it is not.") String obstacle) {
+      String what,
+      List<Integer> from,
+      List<Integer> to,
+      long replicaBytes,
+      String state,
+      String obstacle) {
 
     static Move of(ReplicaMove move) {
       return new Move(

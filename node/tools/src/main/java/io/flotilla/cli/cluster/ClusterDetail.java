@@ -1,6 +1,5 @@
 package io.flotilla.cli.cluster;
 
-import io.flotilla.cli.output.Doc;
 import io.flotilla.client.ClusterDescription;
 import io.flotilla.client.NodeDescription;
 import io.flotilla.client.NodeDescription.DiskState;
@@ -13,58 +12,48 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** The output of {@code cluster describe}. */
-@Doc("The cluster's nodes and replicas. Replicas with the largest lag come first.")
 record ClusterDetail(
-    @Doc("The cluster's id, chosen at its first start.") String clusterId,
-    @Doc("Revision of the metadata.") long revision,
-    @Doc("The node that leads the metadata; null when none is known.")
-        @Nullable Integer metadataLeader,
-    @Doc("The term in which it leads.") long metadataTerm,
-    @Doc("How many topics there are.") int topics,
-    @Doc("How many partitions there are.") int partitions,
-    @Doc("The node that responded.") int answeredBy,
-    @Doc("The nodes, by id.") List<NodeRow> nodes,
-    @Doc("The replicas, the largest lag first.") List<ReplicaRow> replicas) {
+    String clusterId,
+    long revision,
+    @Nullable Integer metadataLeader,
+    long metadataTerm,
+    int topics,
+    int partitions,
+    int answeredBy,
+    List<NodeRow> nodes,
+    List<ReplicaRow> replicas) {
 
-  /** One node. */
-  @Doc("A node.")
   record NodeRow(
-      @Doc("Its id.") int node,
-      @Doc("Host and client port.") String address,
-      @Doc("up, unreachable or unknown.") String state,
-      @Doc("Its replicas move to other nodes, and it gets no new ones.") boolean draining,
-      @Doc("Why it should lead nothing; null if it is not degraded.") @Nullable String degraded,
-      @Doc("It fetches the metadata and does not vote. Five other nodes are the voters.")
-          boolean observer,
-      @Doc("How many partitions it leads.") int leaders,
-      @Doc("How many replicas it holds.") int replicas,
-      @Doc("Version of its software.") String version,
-      @Doc("A random number that changes when its disk is replaced.") String incarnation,
-      @Doc("Its rack; null if not set.") @Nullable String rack,
-      @Doc("Disk state: normal, warn or full; null if the node does not respond.")
-          @Nullable String disk,
-      @Doc("Free disk space, in bytes.") @Nullable Long diskFreeBytes,
-      @Doc("Disk size, in bytes.") @Nullable Long diskTotalBytes,
-      @Doc("Where Kafka clients reach it.") List<KafkaRow> kafka) {}
+      int node,
+      String address,
+      String state,
+      boolean draining,
+      @Nullable String degraded,
+      boolean observer,
+      int leaders,
+      int replicas,
+      String version,
+      String incarnation,
+      @Nullable String rack,
+      @Nullable String disk,
+      @Nullable Long diskFreeBytes,
+      @Nullable Long diskTotalBytes,
+      List<KafkaRow> kafka) {}
 
-  /** One Kafka listener of one node. */
-  @Doc("A node's address for Kafka clients.")
-  record KafkaRow(
-      @Doc("The listener: main or external.") String listener,
-      @Doc("The advertised host and port.") String address) {}
+  /** A node's address for Kafka clients. */
+  record KafkaRow(String listener, String address) {}
 
-  /** One replica of one partition. */
-  @Doc("A partition replica, as its node reports it. Fields are null if the node does not respond.")
+  /** A partition replica, as its node reports it. Fields are null if the node does not respond. */
   record ReplicaRow(
-      @Doc("The topic.") String topic,
-      @Doc("The partition.") int partition,
-      @Doc("The node that holds it.") int node,
-      @Doc("leader, follower, candidate, joining (being rebuilt) or unknown.") String role,
-      @Doc("Its Raft term.") @Nullable Long term,
-      @Doc("The log start: the first retained offset.") @Nullable Long logStart,
-      @Doc("The high watermark: the first offset it cannot read yet.") @Nullable Long end,
-      @Doc("How many events it is behind the leader.") @Nullable Long lagEvents,
-      @Doc("The Raft index it has applied.") @Nullable Long appliedIndex) {}
+      String topic,
+      int partition,
+      int node,
+      String role,
+      @Nullable Long term,
+      @Nullable Long logStart,
+      @Nullable Long end,
+      @Nullable Long lagEvents,
+      @Nullable Long appliedIndex) {}
 
   static ClusterDetail of(ClusterDescription cluster) {
     return new ClusterDetail(

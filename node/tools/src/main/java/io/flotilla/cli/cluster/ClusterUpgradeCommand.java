@@ -3,7 +3,6 @@ package io.flotilla.cli.cluster;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FeatureLevels;
 import io.flotilla.client.FlotillaClient;
@@ -23,10 +22,8 @@ import picocli.CommandLine.Option;
     seeAlso = {"flotilla cluster describe", "flotilla doctor"})
 final class ClusterUpgradeCommand extends ClusterAction<ClusterUpgradeCommand.Output> {
 
-  @Doc("Which features the cluster uses.")
-  record Output(
-      @Doc("The cluster's active feature level.") int featureLevel,
-      @Doc("The highest level that all nodes support.") int knownFeatureLevel) {}
+  /** Which features the cluster uses. */
+  record Output(int featureLevel, int knownFeatureLevel) {}
 
   @Option(
       names = "--dry-run",

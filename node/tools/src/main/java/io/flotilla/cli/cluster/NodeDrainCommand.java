@@ -3,7 +3,6 @@ package io.flotilla.cli.cluster;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NodeDrain;
@@ -30,13 +29,13 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla cluster describe", "flotilla cluster health"})
 final class NodeDrainCommand extends ClusterAction<NodeDrainCommand.Output> {
 
-  @Doc("The drain status of the nodes.")
+  /** The drain status of the nodes. */
   record Output(
-      @Doc("The nodes.") List<Integer> nodes,
-      @Doc("Raft groups with replicas on these nodes; 0: the nodes can be removed.") int raftGroups,
-      @Doc("Partition replicas on these nodes.") int replicas,
-      @Doc("Why some replicas cannot move now.") List<String> obstacles,
-      @Doc("Their replicas move to other nodes, and they get no new ones.") boolean draining) {}
+      List<Integer> nodes,
+      int raftGroups,
+      int replicas,
+      List<String> obstacles,
+      boolean draining) {}
 
   @Parameters(paramLabel = "NODE", arity = "1..*", description = "The ids of the nodes.")
   List<Integer> nodes = List.of();

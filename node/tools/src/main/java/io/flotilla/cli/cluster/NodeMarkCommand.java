@@ -3,7 +3,6 @@ package io.flotilla.cli.cluster;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NodeDescription.Mark;
@@ -25,8 +24,8 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla doctor", "flotilla node drain"})
 final class NodeMarkCommand extends ClusterAction<NodeMarkCommand.Output> {
 
-  @Doc("The stored mark.")
-  record Output(@Doc("The node.") int node, @Doc("degraded, healthy or auto.") String mark) {}
+  /** The stored mark. */
+  record Output(int node, String mark) {}
 
   @Parameters(index = "0", paramLabel = "NODE", description = "The id of the node.")
   int node;

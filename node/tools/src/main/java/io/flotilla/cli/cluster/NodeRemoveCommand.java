@@ -5,7 +5,6 @@ import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.Progress;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
@@ -40,12 +39,8 @@ final class NodeRemoveCommand extends ClusterAction<NodeRemoveCommand.Output> {
 
   private static final int CALLS_MAX = 12;
 
-  @Doc("The result of removing the nodes.")
-  record Output(
-      @Doc("The nodes.") List<Integer> nodes,
-      @Doc("Partition replicas that still have to move; 0 if the nodes were removed.") int replicas,
-      @Doc("Why some replicas cannot move now.") List<String> obstacles,
-      @Doc("False with --dry-run.") boolean removed) {}
+  /** The result of removing the nodes. */
+  record Output(List<Integer> nodes, int replicas, List<String> obstacles, boolean removed) {}
 
   @Parameters(paramLabel = "NODE", arity = "0..*", description = "The ids of the nodes.")
   List<Integer> nodes = new ArrayList<>();

@@ -3,7 +3,6 @@ package io.flotilla.cli.cluster;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
@@ -26,12 +25,8 @@ import picocli.CommandLine.Command;
     seeAlso = {"flotilla node run", "flotilla node tokens"})
 final class NodeTokenCommand extends ClusterAction<NodeTokenCommand.Output> {
 
-  @Doc("What a new node needs to join a secured cluster.")
-  record Output(
-      @Doc("For FLOTILLA_JOIN_TOKEN; valid once.") String token,
-      @Doc("For `--join`: the nodes' hosts and client ports.") String join,
-      @Doc("Its id, as `flotilla node tokens` lists it.") String id,
-      @Doc("When it expires.") Instant expires) {}
+  /** What a new node needs to join a secured cluster. */
+  record Output(String token, String join, String id, Instant expires) {}
 
   @Override
   protected String intent() {

@@ -4,7 +4,6 @@ import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
@@ -30,17 +29,11 @@ import picocli.CommandLine.Option;
     },
     seeAlso = {"flotilla node token"})
 final class NodeTokensCommand extends ClusterAction<NodeTokensCommand.Result> {
-  @Doc("The join tokens, after any change.")
-  record Result(
-      @Doc("False if join tokens are turned off.") boolean enabled,
-      @Doc("The tokens that have not ended, oldest first.") List<Row> tokens) {}
+  /** The join tokens, after any change. */
+  record Result(boolean enabled, List<Row> tokens) {}
 
-  @Doc("A join token, without its secret.")
-  record Row(
-      @Doc("Its id.") String id,
-      @Doc("Who created it.") String creator,
-      @Doc("When it expires.") Instant expires,
-      @Doc("Whether a node has used it.") boolean used) {}
+  /** A join token, without its secret. */
+  record Row(String id, String creator, Instant expires, boolean used) {}
 
   @Option(names = "--revoke", paramLabel = "ID", description = "Revokes this token.")
   @Nullable String revoke;

@@ -3,7 +3,6 @@ package io.flotilla.cli.cluster;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.Restore;
@@ -27,8 +26,8 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla operation list", "flotilla cluster balance"})
 final class OperationCancelCommand extends ClusterAction<OperationCancelCommand.Output> {
 
-  @Doc("The operation that was cancelled.")
-  record Output(@Doc("The operation.") String id) {}
+  /** The operation that was cancelled. */
+  record Output(String id) {}
 
   @Parameters(paramLabel = "ID", description = "The operation's id, from flotilla operation list.")
   String id = "";

@@ -4,7 +4,6 @@ import io.flotilla.cli.backup.Restores;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
@@ -40,19 +39,15 @@ final class OperationListCommand extends ClusterAction<List<OperationListCommand
   static final String NONE =
       "there are no operations: no replica needs to move, and no restore runs";
 
-  /** One operation. */
-  @Doc("An operation: all replica moves that have the same cause, a catch-up, or a restore.")
+  /** An operation: all replica moves that have the same cause, a catch-up, or a restore. */
   record Row(
-      @Doc("drain-NODE, replace-NODE, catch-up-NODE, replicas-TOPIC, balance or restore-NUMBER.")
-          String id,
-      @Doc("A description of its goal.") String goal,
-      @Doc("Raft groups that still have to move; for a restore, its unfinished topics.")
-          int raftGroups,
-      @Doc("About the bytes still to be copied, for one replica of each of these groups.")
-          long replicaBytes,
-      @Doc("An estimate of the time left, in milliseconds; 0 if it is not known.") long timeLeftMs,
-      @Doc("running, waiting or done; for a restore also failed or following.") String state,
-      @Doc("Why it or one of its groups is waiting; empty if none is.") String obstacle) {
+      String id,
+      String goal,
+      int raftGroups,
+      long replicaBytes,
+      long timeLeftMs,
+      String state,
+      String obstacle) {
 
     static Row of(ClusterOperation operation, Restore.@Nullable State restore) {
       String moving = operation.isDone() ? "done" : operation.waiting() ? "waiting" : "running";

@@ -7,7 +7,6 @@ import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.Progress;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ClusterOperation;
@@ -34,9 +33,8 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla operation list", "flotilla operation cancel"})
 final class OperationWatchCommand extends ClusterAction<OperationWatchCommand.Output> {
 
-  @Doc("The operations that have ended.")
-  record Output(
-      @Doc("The operations that were seen. Each is done, or was cancelled.") List<String> ended) {}
+  /** The operations that have ended. */
+  record Output(List<String> ended) {}
 
   @Parameters(
       paramLabel = "ID",

@@ -4,7 +4,6 @@ import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Json;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
@@ -37,20 +36,15 @@ import picocli.CommandLine.Option;
     seeAlso = {"flotilla doctor", "flotilla cluster health"})
 final class RecoverCommand extends ClusterAction<RecoverCommand.Output> {
 
-  @Doc("Partitions and metadata that lost their quorum, and the copies that recovery keeps.")
+  /** Partitions and metadata that lost their quorum, and the copies that recovery keeps. */
   record Output(
-      @Doc("The partitions.") List<Row> partitions,
-      @Doc("Nodes whose replicas are abandoned; empty if recovery is impossible or not needed.")
-          List<Integer> lostNodes,
-      @Doc("The node whose copy of the metadata is kept; null if the metadata has a quorum.")
-          @Nullable Integer metadataNode,
-      @Doc("Topics that are newer than that copy: they are deleted with all their events.")
-          List<String> forgottenTopics,
-      @Doc("Whether consumer groups may lose their members and latest changes.")
-          boolean consumerGroupsAffected,
-      @Doc("Coordinators with no copy left: their consumer groups stay unavailable.")
-          int lostCoordinators,
-      @Doc("False with --dry-run, and when there was nothing to do.") boolean recovered) {
+      List<Row> partitions,
+      List<Integer> lostNodes,
+      @Nullable Integer metadataNode,
+      List<String> forgottenTopics,
+      boolean consumerGroupsAffected,
+      int lostCoordinators,
+      boolean recovered) {
 
     static Output of(ClusterRecovery recovery, boolean recovered) {
       return new Output(
@@ -74,17 +68,14 @@ final class RecoverCommand extends ClusterAction<RecoverCommand.Output> {
     }
   }
 
-  /** One partition. */
-  @Doc("The copy of a partition that recovery keeps.")
+  /** The copy of a partition that recovery keeps. */
   record Row(
-      @Doc("The topic.") String topic,
-      @Doc("The partition.") int partition,
-      @Doc("The node that has the copy; null: there is none left.") @Nullable Integer node,
-      @Doc("The offset after its last event.") long end,
-      @Doc("When its newest event was appended; null if it has none. Later events are lost.")
-          @Nullable Instant newestEvent,
-      @Doc("Whether it may lack older events, too, which it had deleted for its rebuild.")
-          boolean incomplete) {}
+      String topic,
+      int partition,
+      @Nullable Integer node,
+      long end,
+      @Nullable Instant newestEvent,
+      boolean incomplete) {}
 
   @Option(
       names = "--give-up",

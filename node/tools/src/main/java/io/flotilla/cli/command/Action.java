@@ -6,19 +6,16 @@ import io.flotilla.cli.output.Format;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.settings.Setting;
-import java.lang.reflect.ParameterizedType;
-import java.lang.reflect.Type;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 
 /**
- * The base class of executable commands. It handles {@code -o schema} without running the command,
- * and rejects unsupported formats. A subclass only declares the type of its output and produces it.
- * Confined to the main thread.
+ * The base class of executable commands. It rejects unsupported formats. A subclass only declares
+ * the type of its output and produces it. Confined to the main thread.
  *
- * @param <O> the JSON output: a record, or a list of records
+ * @param <O> the JSON output: a record, or a list of records. A test pins its fields
  */
 @Command
 public abstract class Action<O> {
@@ -85,7 +82,7 @@ public abstract class Action<O> {
                 () ->
                     CliException.usage(
                         "cannot use the output \"" + output + "\" of " + Setting.OUTPUT.variable(),
-                        "it is none of table, wide, json, ndjson, schema, value",
+                        "it is none of table, wide, json, ndjson, value",
                         "correct it, or override it with --output"));
     return format.eventsOnly() && !givesEvents() ? defaultFormat() : format;
   }
@@ -100,26 +97,13 @@ public abstract class Action<O> {
                     "note: " + variable + " is not a known variable; did you mean " + meant + "?"));
     Format format = chosen();
     chosen = format;
-    Printer printer = new Printer(terminal, format);
-    if (format.kind() == Format.Kind.SCHEMA) {
-      printer.schema(outputType());
-      return ExitCode.DONE;
-    }
+
     if (format.eventsOnly() && !givesEvents()) {
       throw CliException.usage(
           "cannot write this answer with --output value or a template",
           "only events have a value, key and headers",
-          "use -o table, wide, json, ndjson or schema");
+          "use -o table, wide, json or ndjson");
     }
-    return run(printer);
-  }
-
-  /** The type argument that the command, or its nearest base class, gives for {@code O}. */
-  private Type outputType() {
-    Class<?> type = getClass();
-    while (!(type.getGenericSuperclass() instanceof ParameterizedType)) {
-      type = type.getSuperclass();
-    }
-    return ((ParameterizedType) type.getGenericSuperclass()).getActualTypeArguments()[0];
+    return run(new Printer(terminal, format));
   }
 }

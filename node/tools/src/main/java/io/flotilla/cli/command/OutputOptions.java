@@ -14,9 +14,8 @@ public final class OutputOptions {
       paramLabel = "FORMAT",
       converter = FormatConverter.class,
       description =
-          "table, wide, json, ndjson, or schema (the JSON Schema of the json output); for"
-              + " events also value, or a template such as '{{key}}\\t{{value}}'."
-              + " FLOTILLA_OUTPUT sets the default.")
+          "table, wide, json or ndjson; for events also value, or a template such as"
+              + " '{{key}}\\t{{value}}'. FLOTILLA_OUTPUT sets the default.")
   @Nullable Format format;
 
   @Option(names = "--utc", description = "Shows times in UTC instead of local time.")
@@ -45,7 +44,7 @@ public final class OutputOptions {
           .orElseThrow(
               () ->
                   new TypeConversionException(
-                      "\"" + text + "\" is none of table, wide, json, ndjson, schema, value"));
+                      "\"" + text + "\" is none of table, wide, json, ndjson, value"));
     }
   }
 }

@@ -1,20 +1,18 @@
 package io.flotilla.cli.demo;
 
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Table;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
 /** The result of the demo. */
-@Doc("How the demo ended. It is a success when nothing was lost or duplicated.")
 record DemoOutput(
-    @Doc("Events handed to the producer.") long published,
-    @Doc("Events that the cluster acknowledged.") long acknowledged,
-    @Doc("Events that the subscriber received.") long received,
-    @Doc("Acknowledged events that were not received at their offset.") long lost,
-    @Doc("Events received more than once.") long duplicated,
-    @Doc("The longest time between two acknowledgements of a partition.") long longestPauseMs)
+    long published,
+    long acknowledged,
+    long received,
+    long lost,
+    long duplicated,
+    long longestPauseMs)
     implements DemoAction.Result {
 
   @Override

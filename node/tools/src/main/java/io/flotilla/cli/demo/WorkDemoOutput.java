@@ -1,7 +1,6 @@
 package io.flotilla.cli.demo;
 
 import io.flotilla.cli.demo.DemoWorkers.Sent;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
 import java.util.ArrayList;
@@ -9,21 +8,12 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /** The result of the demo of work groups. */
-@Doc("How the demo ended. It is a success when each user got all good notifications in order.")
 record WorkDemoOutput(
-    @Doc("Notifications that were published.") long published,
-    @Doc("Those that were sent at least once.") long sent,
-    @Doc("Those in the dead-letter topic.") long deadLettered,
-    @Doc("Those that were neither sent nor dead-lettered.") long lost,
-    @Doc("Times that one was sent again, because its ack was lost.") long repeated,
-    @Doc("What each user got.") List<User> users)
+    long published, long sent, long deadLettered, long lost, long repeated, List<User> users)
     implements DemoAction.Result {
 
-  @Doc("What one user got.")
-  record User(
-      @Doc("The user's name, which is the key of the events.") String name,
-      @Doc("The numbers of the notifications, as they arrived.") List<Integer> arrived,
-      @Doc("Whether none arrived after a later one.") boolean inOrder) {}
+  /** What one user got. */
+  record User(String name, List<Integer> arrived, boolean inOrder) {}
 
   static WorkDemoOutput of(List<Sent> sent, List<Sent> deadLetters) {
     List<User> users = new ArrayList<>();

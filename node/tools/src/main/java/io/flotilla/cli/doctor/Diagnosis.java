@@ -1,6 +1,5 @@
 package io.flotilla.cli.doctor;
 
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
 import io.flotilla.doctor.Check;
@@ -14,26 +13,19 @@ import java.util.List;
 import java.util.Set;
 
 /** The output of {@code doctor}. */
-@Doc("A cluster's problems, and how to fix them.")
-record Diagnosis(
-    @Doc("The worst result: ok, warn or fail.") String result,
-    @Doc("The checks, the worst first.") List<Row> checks) {
+record Diagnosis(String result, List<Row> checks) {
 
   private static final String NOT_ASKED =
       "not checked, because they need metrics over time: PublishFailing, PublishSlow,"
           + " LeadershipFlapping, StoreStalled (monitoring/alerts.yaml in the release archive)";
 
-  /** One check. */
-  @Doc("A check.")
   record Row(
-      @Doc("Its name. If it has a Prometheus alert, the alert's name without the prefix Flotilla.")
-          String check,
-      @Doc("ok, warn, fail, or unknown if the check could not run.") String result,
-      @Doc("What was found, the most important first.") List<String> findings,
-      @Doc("What to do; empty when nothing is wrong.") String remedy,
-      @Doc("A command that shows details, or whether the problem is fixed; empty if all is ok.")
-          String command,
-      @Doc("Where to find its section of the runbook; empty when there is none.") String runbook) {
+      String check,
+      String result,
+      List<String> findings,
+      String remedy,
+      String command,
+      String runbook) {
 
     static Row of(Finding finding) {
       boolean wrong = finding.wrong();

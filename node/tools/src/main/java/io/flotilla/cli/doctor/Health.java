@@ -1,6 +1,5 @@
 package io.flotilla.cli.doctor;
 
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.ClusterDescription;
 import io.flotilla.doctor.Check;
@@ -15,14 +14,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The output of {@code cluster health}, based on the doctor's availability checks. */
-@Doc("Whether a cluster is available, with all its replicas.")
 record Health(
-    @Doc("Whether the cluster is healthy.") boolean healthy,
-    @Doc("Its health, in one sentence.") String message,
-    @Doc("The problems, the worst first; empty when it is healthy.") List<Reason> problems,
-    @Doc("Number of nodes; 0 if no server reported it.") int nodes,
-    @Doc("Number of partitions; 0 if there are none, or no server reported it.") int partitions,
-    @Doc("Time spent waiting with --wait; 0 if it was healthy immediately.") long waitedMs) {
+    boolean healthy,
+    String message,
+    List<Reason> problems,
+    int nodes,
+    int partitions,
+    long waitedMs) {
 
   /**
    * The verdict at which each check makes the cluster unhealthy. A missing replica counts even if

@@ -1,6 +1,5 @@
 package io.flotilla.cli.doctor;
 
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Text;
 import io.flotilla.doctor.Check;
 import io.flotilla.doctor.Finding;
@@ -11,12 +10,7 @@ import java.util.List;
  * A diagnosed problem: its name, what was found, the suggested fix and a runbook link. It is
  * printed in the same layout as an error message. Immutable.
  */
-@Doc("A problem.")
-record Reason(
-    @Doc("Its name. If flotilla doctor has a check for it, the name of that check.") String cause,
-    @Doc("What was found.") String because,
-    @Doc("What to do about it.") String hint,
-    @Doc("Where to find its section of the runbook; empty when there is none.") String runbook) {
+record Reason(String cause, String because, String hint, String runbook) {
 
   static Reason of(Finding finding) {
     return of(finding.check(), String.join("; ", finding.what()));

@@ -1,6 +1,5 @@
 package io.flotilla.cli.error;
 
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Format;
 import io.flotilla.cli.output.Json;
 import io.flotilla.cli.output.Text;
@@ -9,17 +8,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** An error message for users and scripts, of at most four lines. Immutable. */
-@Doc("An error. Written to standard error.")
 public record ErrorReport(
-    @Doc("The machine-readable reason: a name from the error catalogue or from flotilla explain.")
-        String reason,
-    @Doc("The exit code of the command.") int code,
-    @Doc("A human-readable description of the request and the failure.") String message,
-    @Doc("The server that was called, and how far the connection attempt got.")
-        @Nullable String where,
-    @Doc("Why it happened.") @Nullable String because,
-    @Doc("What to do about it.") @Nullable String hint,
-    @Doc("Where the reason is documented.") @Nullable String docs) {
+    String reason,
+    int code,
+    String message,
+    @Nullable String where,
+    @Nullable String because,
+    @Nullable String hint,
+    @Nullable String docs) {
 
   /** This report, with a suggestion for a misspelled name. */
   public ErrorReport suggesting(String name) {

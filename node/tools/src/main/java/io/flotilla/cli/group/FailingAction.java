@@ -2,7 +2,6 @@ package io.flotilla.cli.group;
 
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
@@ -23,12 +22,8 @@ abstract class FailingAction extends ClusterAction<FailingAction.Output> {
 
   private static final Pattern EVENT = Pattern.compile("(\\d{1,9})@(\\d{1,18})");
 
-  @Doc("How many failing events were changed.")
-  record Output(
-      @Doc("The work group.") String group,
-      @Doc("The events that were retried or skipped.") long changed,
-      @Doc("The named events that were left out: a worker has them, or they are not failing.")
-          long unchanged) {}
+  /** How many failing events were changed. */
+  record Output(String group, long changed, long unchanged) {}
 
   @Parameters(index = "0", paramLabel = "GROUP", description = "The work group.")
   String name = "";

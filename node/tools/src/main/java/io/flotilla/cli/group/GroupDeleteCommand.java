@@ -4,7 +4,6 @@ import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.TypedName;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
@@ -29,13 +28,8 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla group list"})
 final class GroupDeleteCommand extends ClusterAction<GroupDeleteCommand.Output> {
 
-  @Doc("The consumer group that was deleted, or would be.")
-  record Output(
-      @Doc("Its name.") String name,
-      @Doc("The topic whose committed offsets are deleted; null if the whole group is deleted.")
-          @Nullable String topic,
-      @Doc("Number of partitions with a committed offset.") int partitions,
-      @Doc("False with --dry-run.") boolean deleted) {}
+  /** The consumer group that was deleted, or would be. */
+  record Output(String name, @Nullable String topic, int partitions, boolean deleted) {}
 
   @Parameters(paramLabel = "NAME", description = "The consumer group.")
   String name = "";

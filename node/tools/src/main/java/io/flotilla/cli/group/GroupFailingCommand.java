@@ -3,7 +3,6 @@ package io.flotilla.cli.group;
 import com.google.common.base.Strings;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.WatchableAction;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
 import io.flotilla.client.FailingEvent;
@@ -29,25 +28,18 @@ final class GroupFailingCommand extends WatchableAction<List<GroupFailingCommand
 
   private static final int EVENTS_MAX = 100_000;
 
-  /** One event. */
-  @Doc("An open event that has had an attempt. Later events of its key wait for it.")
+  /** An open event that has had an attempt. Later events of its key wait for it. */
   record Row(
-      @Doc("The topic.") String topic,
-      @Doc("The partition.") int partition,
-      @Doc("The event's offset.") long offset,
-      @Doc(
-              "The first 200 bytes of its key, as 0x and hex if they are not UTF-8; null: it has"
-                  + " none, or could not be read.")
-          @Nullable String key,
-      @Doc("waiting (for its next attempt), leased, parked, dead_lettering or unknown.")
-          String state,
-      @Doc("The deliveries that have ended without an ack.") int attempts,
-      @Doc("Those that count against the worker's maximum.") int failedAttempts,
-      @Doc("When it is due again; null: now, or never if it is parked.")
-          @Nullable Instant nextAttempt,
-      @Doc("Why its last attempt failed.") String reason,
-      @Doc("Why it could not be copied to the dead-letter topic; null: that has not failed.")
-          @Nullable String deadLetterError) {}
+      String topic,
+      int partition,
+      long offset,
+      @Nullable String key,
+      String state,
+      int attempts,
+      int failedAttempts,
+      @Nullable Instant nextAttempt,
+      String reason,
+      @Nullable String deadLetterError) {}
 
   @Parameters(index = "0", paramLabel = "GROUP", description = "The work group.")
   String name = "";

@@ -2,7 +2,6 @@ package io.flotilla.cli.group;
 
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.WatchableAction;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
@@ -20,18 +19,16 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla group describe"})
 final class GroupListCommand extends WatchableAction<List<GroupListCommand.Row>> {
 
-  /** One group. */
-  @Doc("A consumer group or a work group.")
+  /** A consumer group or a work group. */
   record Row(
-      @Doc("Its name.") String name,
-      @Doc("consumer, work or unordered_work.") String kind,
-      @Doc("empty (it has no members), stable, rebalancing or unknown.") String state,
-      @Doc("The protocol of its members: grpc, kafka-classic or kafka-consumer.") String protocol,
-      @Doc("How many members.") int members,
-      @Doc("Increases with each change of the target assignment.") long generation,
-      @Doc("The node that leads its coordinator; null when none is known.")
-          @Nullable Integer coordinator,
-      @Doc("When it was created.") Instant created) {}
+      String name,
+      String kind,
+      String state,
+      String protocol,
+      int members,
+      long generation,
+      @Nullable Integer coordinator,
+      Instant created) {}
 
   @Parameters(
       paramLabel = "PREFIX",

@@ -3,7 +3,6 @@ package io.flotilla.cli.group;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
@@ -20,13 +19,9 @@ import picocli.CommandLine.Parameters;
     },
     seeAlso = {"flotilla group describe", "flotilla explain group"})
 final class GroupRemoveMemberCommand extends ClusterAction<GroupRemoveMemberCommand.Removal> {
-  @Doc("The member that was removed, or would be.")
+  /** The member that was removed, or would be. */
   record Removal(
-      @Doc("The consumer group.") String group,
-      @Doc("The member's id.") String member,
-      @Doc("Where it connected from.") String host,
-      @Doc("The partitions that it owned, as TOPIC-PARTITION.") List<String> partitions,
-      @Doc("False with --dry-run.") boolean removed) {}
+      String group, String member, String host, List<String> partitions, boolean removed) {}
 
   @Parameters(index = "0", paramLabel = "NAME", description = "The consumer group.")
   String name = "";

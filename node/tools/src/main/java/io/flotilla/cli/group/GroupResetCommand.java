@@ -4,7 +4,6 @@ import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.TypedName;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Terminal;
@@ -31,16 +30,14 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla group describe"})
 final class GroupResetCommand extends ClusterAction<List<GroupResetCommand.Row>> {
 
-  /** One partition. */
-  @Doc("A partition whose committed offset was reset, or would be.")
+  /** A partition whose committed offset was reset, or would be. */
   record Row(
-      @Doc("Its number.") int partition,
-      @Doc("The committed offset before the reset; null if there was none.")
-          @Nullable Long oldOffset,
-      @Doc("The next event to process.") long newOffset,
-      @Doc("How many offsets are processed again; null: not known.") @Nullable Long repeated,
-      @Doc("How many offsets are never processed; null: not known.") @Nullable Long skipped,
-      @Doc("False with --dry-run.") boolean moved) {
+      int partition,
+      @Nullable Long oldOffset,
+      long newOffset,
+      @Nullable Long repeated,
+      @Nullable Long skipped,
+      boolean moved) {
 
     static Row of(GroupReset reset, boolean moved) {
       Long old = reset.oldOffset();

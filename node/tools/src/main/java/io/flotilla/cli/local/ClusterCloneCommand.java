@@ -3,7 +3,6 @@ package io.flotilla.cli.local;
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,8 +26,8 @@ import picocli.CommandLine.Parameters;
     },
     seeAlso = {"flotilla node run"})
 public final class ClusterCloneCommand extends Action<ClusterCloneCommand.Cloned> {
-  @Doc("The identity of the copies.")
-  record Cloned(@Doc("Their new cluster id.") String clusterId) {}
+  /** The identity of the copies. */
+  record Cloned(String clusterId) {}
 
   @Parameters(
       paramLabel = "NAME",

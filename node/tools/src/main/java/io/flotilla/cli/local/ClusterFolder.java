@@ -7,7 +7,6 @@ import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.flotilla.ca.ClusterFile;
 import io.flotilla.cli.error.CliException;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Json;
 import io.flotilla.cli.output.Text;
 import io.flotilla.cli.settings.Logins;
@@ -36,13 +35,7 @@ import java.util.stream.Stream;
 public final class ClusterFolder {
 
   /** The content of {@code cluster.json}. */
-  @Doc("The nodes of a local cluster and their ports.")
-  record Plan(
-      @Doc("The nodes, by id.") List<NodeAddresses> nodes,
-      @Doc(
-              "The nodes that bootstrapped the cluster, as id@host:grpcPort:raftPort. The others"
-                  + " joined.")
-          List<String> founders) {}
+  record Plan(List<NodeAddresses> nodes, List<String> founders) {}
 
   private static final String PLAN = "cluster.json";
 

@@ -1,19 +1,11 @@
 package io.flotilla.cli.local;
 
-import io.flotilla.cli.output.Doc;
 import io.flotilla.text.DisplayFormat;
 import java.util.List;
 
-/** Where a node of a local cluster listens. */
-@Doc("A node of a local cluster.")
+/** Where a node of a local cluster listens. Its Kafka port is 0 if it has none. */
 public record NodeAddresses(
-    @Doc("Its id.") int id,
-    @Doc("The host, always loopback.") String host,
-    @Doc("The port for clients.") int grpcPort,
-    @Doc("The port for health, metrics, and the console without a login.") int httpPort,
-    @Doc("The port for the other nodes.") int raftPort,
-    @Doc("The port for the console with a login.") int consolePort,
-    @Doc("The port for Kafka clients; 0: none.") int kafkaPort) {
+    int id, String host, int grpcPort, int httpPort, int raftPort, int consolePort, int kafkaPort) {
 
   static final String LOOPBACK = "127.0.0.1";
 

@@ -3,7 +3,6 @@ package io.flotilla.cli.local;
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
@@ -24,8 +23,8 @@ import picocli.CommandLine.Option;
     },
     seeAlso = {"flotilla node export", "flotilla doctor"})
 public final class NodeResetCommand extends Action<NodeResetCommand.Reset> {
-  @Doc("A reset that the node's next start carries out.")
-  record Reset(@Doc("The folder to which the data will be moved.") String setAside) {}
+  /** A reset that the node's next start carries out. */
+  record Reset(String setAside) {}
 
   @Option(
       names = "--data",

@@ -1,26 +1,14 @@
 package io.flotilla.cli.local;
 
-import io.flotilla.cli.output.Doc;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The output of {@code up} once the cluster is ready. */
-@Doc("A local cluster that is ready.")
 record UpOutput(
-    @Doc("The nodes that were started.") List<Started> nodes,
-    @Doc("The value for --server.") String ready,
-    @Doc("The console's URL; null if the node does not serve HTTP.") @Nullable String console,
-    @Doc("The value for bootstrap.servers of Kafka clients; null without Kafka ports.")
-        @Nullable String kafka) {
+    List<Started> nodes, String ready, @Nullable String console, @Nullable String kafka) {
 
-  /** One process. */
-  @Doc("A node that was started.")
-  record Started(
-      @Doc("Its id.") int node,
-      @Doc("Its process id.") long pid,
-      @Doc("Host and client port.") String address,
-      @Doc("Its console's URL; empty: none.") String console,
-      @Doc("The folder with its configuration, log and data.") String folder) {
+  /** A node that was started. */
+  record Started(int node, long pid, String address, String console, String folder) {
 
     static Started of(NodeProcess node, ClusterFolder cluster) {
       return new Started(

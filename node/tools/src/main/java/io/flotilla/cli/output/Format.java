@@ -16,7 +16,7 @@ public record Format(Kind kind, String template) {
     WIDE,
     JSON,
     NDJSON,
-    SCHEMA,
+
     VALUE,
     TEMPLATE
   }
@@ -24,7 +24,7 @@ public record Format(Kind kind, String template) {
   public static final Format TABLE = new Format(Kind.TABLE, "");
 
   private static final List<Kind> NAMED =
-      List.of(Kind.TABLE, Kind.WIDE, Kind.JSON, Kind.NDJSON, Kind.SCHEMA, Kind.VALUE);
+      List.of(Kind.TABLE, Kind.WIDE, Kind.JSON, Kind.NDJSON, Kind.VALUE);
 
   /** The format of this name; empty when there is none. */
   public static Optional<Format> parse(String text) {

@@ -1,6 +1,5 @@
 package io.flotilla.cli.output;
 
-import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.function.Function;
@@ -82,12 +81,6 @@ public final class Printer {
       }
       default -> text.apply(outputs).forEach(terminal::line);
     }
-    terminal.flush();
-  }
-
-  /** Prints the JSON Schema of a command's output. */
-  public void schema(Type output) {
-    terminal.line(Json.pretty(Schema.of(output)));
     terminal.flush();
   }
 

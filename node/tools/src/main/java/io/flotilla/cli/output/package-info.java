@@ -1,6 +1,6 @@
 /**
- * The output layer of all commands: tables, JSON and lines of JSON. The JSON and its schema are
- * derived from the same records.
+ * The output layer of all commands: tables, JSON and lines of JSON. The JSON is derived from the
+ * records that commands return.
  */
 @NullMarked
 package io.flotilla.cli.output;

@@ -1,6 +1,5 @@
 package io.flotilla.cli.scheduled;
 
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.ScheduleStatus;
 import java.time.Instant;
@@ -8,13 +7,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** The output of the commands that schedule or cancel an event. */
-@Doc("What has become of a scheduled event.")
 public record ScheduleOutput(
-    @Doc("Its id. Together with its key, it names the event.") String id,
-    @Doc("waiting, published, cancelled, or unknown if no event has this id and key.") String state,
-    @Doc("The partition in which it waits, and is published.") int partition,
-    @Doc("When it is due; null if it never waited.") @Nullable Instant due,
-    @Doc("Its offset; null unless it is published.") @Nullable Long offset) {
+    String id, String state, int partition, @Nullable Instant due, @Nullable Long offset) {
 
   public static ScheduleOutput of(String id, ScheduleStatus status) {
     String state = status.state().name().toLowerCase(Locale.ROOT);

@@ -2,7 +2,6 @@ package io.flotilla.cli.scheduled;
 
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.WatchableAction;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
@@ -26,15 +25,15 @@ final class ScheduledListCommand extends WatchableAction<List<ScheduledListComma
 
   private static final int EVENTS_MAX = 100_000;
 
-  @Doc("An event that waits for its due time.")
+  /** An event that waits for its due time. */
   record Row(
-      @Doc("Its id.") String id,
-      @Doc("Its key as UTF-8 text; null if it has none.") @Nullable String key,
-      @Doc("Its key in Base64; null if it has none.") @Nullable String keyBase64,
-      @Doc("When it is due.") Instant due,
-      @Doc("The partition in which it waits.") int partition,
-      @Doc("Its size before compression.") long bytes,
-      @Doc("The user who scheduled it; empty without a login.") String user) {}
+      String id,
+      @Nullable String key,
+      @Nullable String keyBase64,
+      Instant due,
+      int partition,
+      long bytes,
+      String user) {}
 
   @Parameters(paramLabel = "TOPIC", description = "The topic.")
   String topic = "";

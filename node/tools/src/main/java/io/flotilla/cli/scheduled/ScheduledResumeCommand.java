@@ -3,7 +3,6 @@ package io.flotilla.cli.scheduled;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.Admin;
 import io.flotilla.client.FlotillaClient;
@@ -28,8 +27,8 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla scheduled list", "flotilla topic restore"})
 final class ScheduledResumeCommand extends ClusterAction<ScheduledResumeCommand.Output> {
 
-  @Doc("The topics whose scheduled events were resumed.")
-  record Output(@Doc("Their names; empty if none was paused.") List<String> topics) {}
+  /** The topics whose scheduled events were resumed. */
+  record Output(List<String> topics) {}
 
   @Parameters(paramLabel = "TOPIC", arity = "0..*", description = "The topics.")
   List<String> names = List.of();

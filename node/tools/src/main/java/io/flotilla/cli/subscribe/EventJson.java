@@ -4,7 +4,6 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.common.base.Utf8;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Json;
 import io.flotilla.cli.publish.JsonBytes;
 import io.flotilla.client.Header;
@@ -29,24 +28,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EventJson {
 
-  /** The JSON fields, for the schema. */
-  @Doc(
-      "An event. Bytes that are not UTF-8 come as key_base64, value_base64 and headers_base64"
-          + " instead. If grouping the headers by name changes their order, header_order lists"
-          + " their names in the original order.")
+  /**
+   * An event. Bytes that are not UTF-8 come as key_base64, value_base64 and headers_base64 instead.
+   * If grouping the headers by name changes their order, header_order lists their names in the
+   * original order.
+   */
   public record Fields(
-      @Doc("The topic.") String topic,
-      @Doc("The partition.") int partition,
-      @Doc("Its offset there.") long offset,
-      @Doc("When it happened, by the producer's clock.") Instant timestamp,
-      @Doc("When the leader appended it.") Instant appendTime,
-      @Doc("The key; null: none.") @Nullable String key,
-      @Doc(
-              "The value: JSON if it is a compact JSON object or array, else a string; null: a"
-                  + " tombstone.")
-          @Nullable Object value,
-      @Doc("The headers by name. Each is a string, or a list of strings if the name is repeated.")
-          Map<String, String> headers) {}
+      String topic,
+      int partition,
+      long offset,
+      Instant timestamp,
+      Instant appendTime,
+      @Nullable String key,
+      @Nullable Object value,
+      Map<String, String> headers) {}
 
   private EventJson() {}
 

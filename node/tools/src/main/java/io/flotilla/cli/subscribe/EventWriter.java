@@ -35,7 +35,7 @@ public interface EventWriter {
       case TABLE -> new EventTable(printer.terminal(), utc, false, topics);
       case WIDE -> new EventTable(printer.terminal(), utc, true, topics);
       case TEMPLATE -> new TemplateWriter(printer.format().template(), printer.terminal());
-      case VALUE, SCHEMA -> event -> writeValue(event, printer.terminal());
+      case VALUE -> event -> writeValue(event, printer.terminal());
     };
   }
 

@@ -1,6 +1,5 @@
 package io.flotilla.cli.top;
 
-import io.flotilla.cli.output.Doc;
 import io.flotilla.client.ClusterDescription;
 import io.flotilla.client.NodeDescription;
 import io.flotilla.client.NodeDescription.DiskState;
@@ -18,53 +17,38 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** One sample of {@code top}. Rates are null in the first sample. */
-@Doc("The cluster at one moment. Rates are null in the first sample.")
 record TopSample(
-    @Doc("When it was taken.") Instant time,
-    @Doc("The cluster's id.") String clusterId,
-    @Doc("The nodes, by id.") List<NodeRow> nodes,
-    @Doc("The topics with the most events per second, at most ten.") List<TopicRow> topics,
-    @Doc("How many topics there are.") int topicCount,
-    @Doc("The list of replicas was truncated, so the figures of topics and nodes are too low.")
-        boolean truncated,
-    @Doc("The groups with the longest lag in time, at most ten.") List<GroupRow> groups,
-    @Doc("How many groups there are.") int groupCount,
-    @Doc("How many groups were queried for this sample. The others keep their previous values.")
-        int groupsAsked) {
+    Instant time,
+    String clusterId,
+    List<NodeRow> nodes,
+    List<TopicRow> topics,
+    int topicCount,
+    boolean truncated,
+    List<GroupRow> groups,
+    int groupCount,
+    int groupsAsked) {
 
-  /** One node. */
-  @Doc("A node.")
   record NodeRow(
-      @Doc("Its id.") int node,
-      @Doc("Host and client port.") String address,
-      @Doc("up, unreachable or unknown.") String state,
-      @Doc("How many partitions it leads.") int leaders,
-      @Doc("How many replicas it holds.") int replicas,
-      @Doc("Events per second published to the partitions that it leads.")
-          @Nullable Double publishedPerSecond,
-      @Doc("How many events its replicas are behind their leaders, in total.") long lagEvents,
-      @Doc("Free disk space, in bytes; null if the node does not respond.")
-          @Nullable Long diskFreeBytes) {}
+      int node,
+      String address,
+      String state,
+      int leaders,
+      int replicas,
+      @Nullable Double publishedPerSecond,
+      long lagEvents,
+      @Nullable Long diskFreeBytes) {}
 
-  /** One topic. */
-  @Doc("A topic.")
-  record TopicRow(
-      @Doc("Its name.") String topic,
-      @Doc("How many of its partitions were reported.") int partitions,
-      @Doc("Retained offsets, summed over all partitions.") long events,
-      @Doc("Events per second published to it.") @Nullable Double publishedPerSecond) {}
+  record TopicRow(String topic, int partitions, long events, @Nullable Double publishedPerSecond) {}
 
-  /** One group. */
-  @Doc("A consumer group.")
+  /** A consumer group. */
   record GroupRow(
-      @Doc("Its name.") String group,
-      @Doc("empty, stable, rebalancing or unknown.") String state,
-      @Doc("How many members.") int members,
-      @Doc("Events that it has not committed.") long lagEvents,
-      @Doc("How long the oldest of them has been waiting.") long lagMs,
-      @Doc("Its recent commit rate, in events per second.") double consumedPerSecond,
-      @Doc("At these rates it will not catch up in at least one partition.")
-          boolean fallingBehind) {}
+      String group,
+      String state,
+      int members,
+      long lagEvents,
+      long lagMs,
+      double consumedPerSecond,
+      boolean fallingBehind) {}
 
   private static final int ROWS = 10;
 

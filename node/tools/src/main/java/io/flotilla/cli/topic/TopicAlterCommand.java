@@ -4,7 +4,6 @@ import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.TypedName;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
@@ -32,21 +31,12 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla topic describe", "flotilla topic trim"})
 final class TopicAlterCommand extends ClusterAction<TopicAlterCommand.Output> {
 
-  @Doc("The changes that were made, or would be.")
-  record Output(
-      @Doc("The topic's name.") String name,
-      @Doc("Its id.") long topicId,
-      @Doc("The changes; empty if the topic already had these values.") List<Change> changes,
-      @Doc("False with --dry-run.") boolean altered) {}
+  /** The changes that were made, or would be. */
+  record Output(String name, long topicId, List<Change> changes, boolean altered) {}
 
   /** One setting that differs, or the number of partitions or replicas. */
-  @Doc("A change of a setting, or of the number of partitions or replicas.")
   record Change(
-      @Doc("The setting's name, or partitions, or replicas.") String name,
-      @Doc("The previous effective value.") String before,
-      @Doc("The source of the previous value: topic or default.") String sourceBefore,
-      @Doc("The new effective value.") String after,
-      @Doc("The source of the value: topic or default.") String sourceAfter) {}
+      String name, String before, String sourceBefore, String after, String sourceAfter) {}
 
   @Parameters(paramLabel = "NAME", description = "The topic.")
   String name = "";

@@ -3,7 +3,6 @@ package io.flotilla.cli.topic;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
@@ -31,16 +30,15 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla topic describe", "flotilla publish"})
 final class TopicCreateCommand extends ClusterAction<List<TopicCreateCommand.Output>> {
 
-  @Doc("A topic, as created.")
+  /** A topic, as created. */
   record Output(
-      @Doc("Its name.") String name,
-      @Doc("Its id; null when it was only validated, or rejected.") @Nullable Long topicId,
-      @Doc("How many partitions.") int partitions,
-      @Doc("How many replicas each has.") int replicas,
-      @Doc("False when it existed, was only validated, or was rejected.") boolean created,
-      @Doc("Every partition has a leader.") boolean ready,
-      @Doc("The error reason, for `flotilla explain error`; null unless it was rejected.")
-          @Nullable String rejected) {}
+      String name,
+      @Nullable Long topicId,
+      int partitions,
+      int replicas,
+      boolean created,
+      boolean ready,
+      @Nullable String rejected) {}
 
   @Parameters(
       paramLabel = "NAME",

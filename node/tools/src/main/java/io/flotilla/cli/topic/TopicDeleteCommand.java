@@ -4,7 +4,6 @@ import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.TypedName;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
@@ -40,17 +39,15 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla topic list", "flotilla topic restore"})
 final class TopicDeleteCommand extends ClusterAction<List<TopicDeleteCommand.Output>> {
 
-  @Doc("A topic that was deleted, or would be.")
+  /** A topic that was deleted, or would be. */
   record Output(
-      @Doc("The name it had.") String name,
-      @Doc("The id it had; 0 when there is none.") long topicId,
-      @Doc("How many partitions it had.") int partitions,
-      @Doc("How many scheduled events waited in it.") long scheduledEvents,
-      @Doc("False with --dry-run, or when the deletion was rejected.") boolean deleted,
-      @Doc("The error reason, for `flotilla explain error`; null unless it was rejected.")
-          @Nullable String rejected,
-      @Doc("How long the backup keeps its events; null if it does not have them.")
-          @Nullable Instant restorableUntil) {}
+      String name,
+      long topicId,
+      int partitions,
+      long scheduledEvents,
+      boolean deleted,
+      @Nullable String rejected,
+      @Nullable Instant restorableUntil) {}
 
   @Parameters(
       paramLabel = "NAME",

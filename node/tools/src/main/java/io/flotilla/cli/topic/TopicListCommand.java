@@ -2,7 +2,6 @@ package io.flotilla.cli.topic;
 
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.WatchableAction;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
@@ -24,17 +23,14 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla topic describe"})
 final class TopicListCommand extends WatchableAction<List<TopicListCommand.Row>> {
 
-  /** One topic. */
-  @Doc("A topic.")
   record Row(
-      @Doc("Its name.") String name,
-      @Doc("Its id, which is never reused.") long topicId,
-      @Doc("How many partitions.") int partitions,
-      @Doc("How many replicas each has.") int replicas,
-      @Doc("When it was created.") Instant created,
-      @Doc("Bytes of its events on one replica, after compression; null if not known.")
-          @Nullable Long storedBytes,
-      @Doc("The id of the restore that fills it; empty if it is open.") String restore) {}
+      String name,
+      long topicId,
+      int partitions,
+      int replicas,
+      Instant created,
+      @Nullable Long storedBytes,
+      String restore) {}
 
   private static final Comparator<Row> LARGEST_FIRST =
       Comparator.comparing(Row::storedBytes, Comparator.nullsLast(Comparator.reverseOrder()));

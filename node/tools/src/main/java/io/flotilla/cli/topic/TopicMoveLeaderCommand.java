@@ -3,7 +3,6 @@ package io.flotilla.cli.topic;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
@@ -21,18 +20,15 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla topic describe", "flotilla cluster describe"})
 final class TopicMoveLeaderCommand extends ClusterAction<TopicMoveLeaderCommand.Output> {
 
-  @Doc("The leader after the move, or after the planned move.")
+  /** The leader after the move, or after the planned move. */
   record Output(
-      @Doc("The topic's name.") String name,
-      @Doc("The partition that was named.") int partition,
-      @Doc("The node that is the preferred leader.") int node,
-      @Doc("Whether it leads now. If not, it will once it responds and has nearly caught up.")
-          boolean leads,
-      @Doc("The topic's partitions that move together, because they share a Raft group.")
-          List<Integer> partitions,
-      @Doc("How many partitions of other topics share that group, and also move.")
-          int otherPartitions,
-      @Doc("False with --dry-run.") boolean moved) {}
+      String name,
+      int partition,
+      int node,
+      boolean leads,
+      List<Integer> partitions,
+      int otherPartitions,
+      boolean moved) {}
 
   @Parameters(paramLabel = "NAME", description = "The topic.")
   String name = "";

@@ -3,7 +3,6 @@ package io.flotilla.cli.topic;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.Admin;
 import io.flotilla.client.FlotillaClient;
@@ -30,10 +29,8 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla topic restore", "flotilla topic alter"})
 final class TopicResumeRetentionCommand extends ClusterAction<TopicResumeRetentionCommand.Output> {
 
-  @Doc("The topics whose retention was resumed, or would be.")
-  record Output(
-      @Doc("Their names; empty if none was paused.") List<String> topics,
-      @Doc("False with --dry-run.") boolean resumed) {}
+  /** The topics whose retention was resumed, or would be. */
+  record Output(List<String> topics, boolean resumed) {}
 
   @Parameters(paramLabel = "NAME", arity = "0..*", description = "The topics.")
   List<String> names = List.of();

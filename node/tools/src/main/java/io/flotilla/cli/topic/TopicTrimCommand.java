@@ -5,7 +5,6 @@ import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.TypedName;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Json;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
@@ -40,18 +39,15 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla topic alter", "flotilla topic describe"})
 final class TopicTrimCommand extends ClusterAction<List<TopicTrimCommand.Row>> {
 
-  /** One partition. */
-  @Doc("A partition that was trimmed, or would be.")
+  /** A partition that was trimmed, or would be. */
   record Row(
-      @Doc("Its number.") int partition,
-      @Doc("The log start before trimming.") long logStartBefore,
-      @Doc("The log start: the first retained offset.") long logStart,
-      @Doc("How many events are deleted.") long events,
-      @Doc("False with --dry-run.") boolean trimmed,
-      @Doc("A restore at this time has the deleted events; null if none is known.")
-          @Nullable Instant restorableAt,
-      @Doc("How long the backup keeps the deleted events; null if it does not have them.")
-          @Nullable Instant restorableUntil) {}
+      int partition,
+      long logStartBefore,
+      long logStart,
+      long events,
+      boolean trimmed,
+      @Nullable Instant restorableAt,
+      @Nullable Instant restorableUntil) {}
 
   @Parameters(paramLabel = "NAME", description = "The topic.")
   String name = "";

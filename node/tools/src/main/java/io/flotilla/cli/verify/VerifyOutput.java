@@ -1,6 +1,5 @@
 package io.flotilla.cli.verify;
 
-import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.PartitionVerification;
@@ -12,30 +11,23 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** The output of {@code verify}. */
-@Doc("The replicas of a topic, compared byte by byte from log start to end.")
-record VerifyOutput(
-    @Doc("The topic.") String topic,
-    @Doc("Every replica responded, and all replicas of each partition are identical.")
-        boolean equal,
-    @Doc("The replicas, by partition and node.") List<ReplicaRow> replicas) {
+record VerifyOutput(String topic, boolean equal, List<ReplicaRow> replicas) {
 
   private static final int CHAIN_SHOWN = 12;
 
-  /** One replica of one partition. */
-  @Doc("A replica of a partition.")
+  /** A replica of a partition. */
   record ReplicaRow(
-      @Doc("The partition.") int partition,
-      @Doc("The node that holds it.") int node,
-      @Doc("equal, different, corrupt, behind or unreachable.") String verdict,
-      @Doc("The log start: the first retained offset.") @Nullable Long logStart,
-      @Doc("The high watermark: the first offset it cannot read yet.") @Nullable Long end,
-      @Doc("Events compared.") long events,
-      @Doc("Batches compared.") long batches,
-      @Doc("Stored bytes compared.") long bytes,
-      @Doc("The last value of the hash chain over everything ever appended, in hexadecimal.")
-          String chain,
-      @Doc("The first offset that differs or cannot be read.") @Nullable Long firstBad,
-      @Doc("The verdict in words; empty when it is equal.") String detail) {
+      int partition,
+      int node,
+      String verdict,
+      @Nullable Long logStart,
+      @Nullable Long end,
+      long events,
+      long batches,
+      long bytes,
+      String chain,
+      @Nullable Long firstBad,
+      String detail) {
 
     static ReplicaRow of(int partition, ReplicaVerification replica) {
       boolean silent = replica.verdict() == Verdict.UNREACHABLE;

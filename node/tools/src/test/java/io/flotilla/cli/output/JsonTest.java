@@ -13,16 +13,14 @@ import org.junit.jupiter.api.Test;
 
 final class JsonTest {
 
-  @Doc("Inner.")
-  private record Inner(@Doc("A flag.") boolean upToDate) {}
+  private record Inner(boolean upToDate) {}
 
-  @Doc("Outer.")
   private record Outer(
-      @Doc("A text.") @Nullable String name,
-      @Doc("A number.") long logStart,
-      @Doc("A time.") Instant created,
-      @Doc("More.") List<Inner> inner,
-      @Doc("Facts.") Map<String, String> facts) {}
+      @Nullable String name,
+      long logStart,
+      Instant created,
+      List<Inner> inner,
+      Map<String, String> facts) {}
 
   private static final Outer SAMPLE =
       new Outer(
@@ -49,7 +47,7 @@ final class JsonTest {
   }
 
   @Test
-  void theSchemaHasExactlyTheFieldsOfTheJsonAndTheirMeaning() throws Exception {
+  void theSchemaHasExactlyTheFieldsOfTheJson() throws Exception {
     ObjectMapper mapper = new ObjectMapper();
     JsonNode schema =
         mapper.readTree(Json.line(Schema.of(new TypeToken<List<Outer>>() {}.getType())));

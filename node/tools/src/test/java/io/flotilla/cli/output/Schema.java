@@ -73,7 +73,7 @@ public final class Schema {
       required.add(name);
     }
     Map<String, Object> schema = new LinkedHashMap<>();
-    describe(schema, type.getAnnotation(Doc.class));
+
     schema.put("type", "object");
     schema.put("properties", properties);
     schema.put("required", required);
@@ -82,16 +82,10 @@ public final class Schema {
 
   private static Map<String, Object> property(RecordComponent component) {
     Map<String, Object> property = new LinkedHashMap<>(any(component.getGenericType()));
-    describe(property, component.getAnnotation(Doc.class));
+
     if (component.getAnnotatedType().isAnnotationPresent(Nullable.class)) {
       property.computeIfPresent("type", (key, type) -> List.of(type, "null"));
     }
     return property;
-  }
-
-  private static void describe(Map<String, Object> schema, @Nullable Doc doc) {
-    if (doc != null) {
-      schema.put("description", doc.value());
-    }
   }
 }

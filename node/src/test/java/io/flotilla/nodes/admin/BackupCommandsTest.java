@@ -112,7 +112,7 @@ class BackupCommandsTest {
     assertThat(restored).contains("restored topic orders", "Retention is paused");
     assertThat(values(source, "orders")).startsWith("one\ntwo\nthree\n");
     assertThat(run(1, "doctor --only RetentionPaused --fail-on warn")).contains("topic orders");
-    assertThat(follow(restored)).contains("resumed the retention of topic orders");
+    assertThat(follow(restored)).contains("retention.paused: true (topic) -> false (default)");
     assertThat(run(0, "topic describe orders")).contains("retention.paused=false", "backup=true");
   }
 
@@ -221,7 +221,7 @@ class BackupCommandsTest {
       run(target, example.contains("--dry-run") ? 3 : 0, example);
       deleteTopics(target);
     }
-    for (String example : examples("topic restore", "topic resume-retention")) {
+    for (String example : examples("topic restore")) {
       if (!example.equals("topic restore orders")) { // It needs a deletion, which comes last.
         run(example.contains("--dry-run") ? 3 : 0, example.replace("-15m", "-0s"));
       }

@@ -119,11 +119,28 @@ class EverydayCommandsTest {
   void pausedEventsArePublishedWhenTheyAreResumed() {
     run(0, "topic create paused --set schedule.paused=true");
     run(0, "publish paused --value now --in 0s");
-    assertThat(run(0, "scheduled list paused")).contains("flotilla scheduled resume paused");
+    assertThat(run(0, "scheduled list paused"))
+        .contains("flotilla topic alter paused --reset schedule.paused");
 
-    assertThat(run(0, "scheduled resume --all")).contains("paused");
+    assertThat(run(0, "topic alter --all --reset schedule.paused")).contains("paused");
 
     assertThat(run(0, "subscribe paused --from earliest --max 1")).contains("now");
+  }
+
+  @Test
+  void aResetOfAllTopicsNeedsConfirmationAndSkipsThoseWithoutTheSetting() {
+    run(0, "topic create short brief plain");
+    run(0, "topic alter short brief --set tombstone.retention=1h");
+    String reset = "topic alter --all --reset tombstone.retention";
+
+    assertThat(run(2, reset)).contains("2 topics without confirmation");
+    assertThat(run(3, reset + " --dry-run"))
+        .contains("topic short", "topic brief")
+        .doesNotContain("plain");
+    assertThat(run(0, reset + " --yes")).contains("altered topic short", "altered topic brief");
+    assertThat(run(0, reset)).contains("no topic sets tombstone.retention");
+    assertThat(run(2, reset + " short")).contains("either names or --all");
+    assertThat(run(2, "topic alter --all --set retention.time=1s")).contains("only resets");
   }
 
   @Test

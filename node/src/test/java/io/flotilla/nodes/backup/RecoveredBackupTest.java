@@ -43,7 +43,7 @@ class RecoveredBackupTest {
       cluster.nodes.wipe(3);
       List.of(cluster.nodes.begin(2), cluster.nodes.begin(3)).forEach(CompletableFuture::join);
       cluster.run(0, printed(restored, "topic alter"));
-      cluster.run(0, printed(restored, "topic resume-retention"));
+      cluster.run(0, printed(restored, "topic alter orders-lost --reset"));
       cluster.run(0, printed(recovered, "cluster health"));
       cluster.run(0, printed(cluster.run(0, "backup status"), "backup accept") + " --yes");
       cluster.now();

@@ -292,7 +292,8 @@ class RestoreTest {
 
     Restore restore = source.restore(orders());
 
-    assertThat(restore.getWarningsList().toString()).contains("flotilla scheduled resume orders");
+    assertThat(restore.getWarningsList().toString())
+        .contains("flotilla topic alter orders --reset schedule.paused");
     assertThat(source.schedules().waiting("orders")).containsExactly("due");
     assertThat(source.schedules().add("orders", "published", Duration.ZERO))
         .isEqualTo(ScheduledState.SCHEDULED_STATE_PUBLISHED);

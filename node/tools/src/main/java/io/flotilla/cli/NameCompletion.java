@@ -41,9 +41,9 @@ final class NameCompletion {
         case "$word" in -*) return ;; esac
         case "${COMP_CWORD}:${COMP_WORDS[1]}:${COMP_WORDS[2]}" in
           2:publish:* | 2:get:* | 2:search:* | 2:verify:* | *:subscribe:*) kind=topic ;;
-          3:topic:describe | 3:topic:alter | 3:topic:trim | *:topic:delete) kind=topic ;;
-          3:topic:move-leader | 3:topic:restore | *:topic:resume-retention) kind=topic ;;
-          3:scheduled:list | 3:scheduled:cancel | *:scheduled:resume) kind=topic ;;
+          3:topic:describe | *:topic:alter | 3:topic:trim | *:topic:delete) kind=topic ;;
+          3:topic:move-leader | 3:topic:restore) kind=topic ;;
+          3:scheduled:list | 3:scheduled:cancel) kind=topic ;;
           3:explain:partition) kind=topic behind=- ;;
           3:group:describe | 3:group:reset | 3:group:delete | 3:explain:group) kind=group ;;
           *:explain:error) kind=reason ;;
@@ -101,8 +101,7 @@ final class NameCompletion {
       end
       for noun in topic group
           complete -c flotilla -n "__fish_seen_subcommand_from $noun; and \
-      __fish_seen_subcommand_from describe alter trim reset delete move-leader restore \
-      resume-retention" \
+      __fish_seen_subcommand_from describe alter trim reset delete move-leader restore" \
       -f -a "(__flotilla_names $noun)"
       end
       complete -c flotilla -n '__fish_seen_subcommand_from explain; and \
@@ -112,7 +111,7 @@ final class NameCompletion {
       complete -c flotilla -n '__fish_seen_subcommand_from explain; and \
       __fish_seen_subcommand_from error' -f -a '(__flotilla_names reason)'
       complete -c flotilla -n '__fish_seen_subcommand_from scheduled; and \
-      __fish_seen_subcommand_from list cancel resume' -f -a '(__flotilla_names topic)'
+      __fish_seen_subcommand_from list cancel' -f -a '(__flotilla_names topic)'
       complete -c flotilla -l group -s g -x -a '(__flotilla_names group)'
       complete -c flotilla -l node -x -a '(__flotilla_names node)'
       complete -c flotilla -n '__fish_seen_subcommand_from move-leader' -l to -x \

@@ -204,7 +204,8 @@ public final class BackupChecks {
   private static Finding paused(List<String> topics) {
     Finding.Collector found =
         new Finding.Collector(Check.RETENTION_PAUSED)
-            .shownBy("flotilla", "topic", "resume-retention", "--all", "--dry-run");
+            .shownBy(
+                "flotilla", "topic", "alter", "--all", "--reset=retention.paused", "--dry-run");
     topics.forEach(topic -> found.warn("the retention of topic " + topic + " is paused"));
     return found.orOk("no topic's retention is paused");
   }

@@ -101,8 +101,8 @@ public enum Check {
   SCHEDULED_OVERDUE(
       "ScheduledOverdue",
       true,
-      "after a restore: flotilla scheduled resume TOPIC. Otherwise look for a full disk or a wrong"
-          + " clock"),
+      "after a restore: flotilla topic alter TOPIC --reset schedule.paused. Otherwise look for a"
+          + " full disk or a wrong clock"),
   BACKUP_BEHIND(
       "BackupBehind",
       true,
@@ -122,7 +122,7 @@ public enum Check {
       "RetentionPaused",
       false,
       "these topics grow without a limit. Once their old events may go:"
-          + " flotilla topic resume-retention --all");
+          + " flotilla topic alter --all --reset retention.paused");
 
   private final String label;
   private final boolean alert;

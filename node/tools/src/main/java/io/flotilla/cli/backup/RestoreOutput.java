@@ -107,13 +107,12 @@ public record RestoreOutput(
     String done = "restored " + what + (gaps.isEmpty() ? "" : ", except for what is lacking");
     String paused =
         "Retention is paused, so that no old event is deleted yet. To resume it: flotilla"
-            + " topic resume-retention ";
+            + " topic alter "
+            + (topic.isEmpty() ? "--all" : topic)
+            + " --reset retention.paused";
     return topic.isEmpty()
-        ? List.of(
-            done,
-            paused + "--all",
-            "This cluster needs a backup of its own: flotilla backup status")
-        : List.of(done, paused + topic);
+        ? List.of(done, paused, "This cluster needs a backup of its own: flotilla backup status")
+        : List.of(done, paused);
   }
 
   private List<String> promoted(boolean utc) {

@@ -34,11 +34,7 @@ import picocli.CommandLine.Parameters;
       "flotilla topic restore orders --at -15m --as orders-old",
       "flotilla topic restore orders --from s3://acme/prod --as orders-copy --dry-run"
     },
-    seeAlso = {
-      "flotilla backup list",
-      "flotilla topic resume-retention",
-      "flotilla operation watch"
-    })
+    seeAlso = {"flotilla backup list", "flotilla topic alter", "flotilla operation watch"})
 public final class TopicRestoreCommand extends ClusterAction<RestoreOutput> {
 
   @Parameters(

@@ -18,10 +18,6 @@ public final class ScheduledCommands {
         .with(
             "cancel",
             "Cancels a scheduled event, unless it is published.",
-            () -> new ScheduledCancelCommand())
-        .with(
-            "resume",
-            "Resumes the scheduled events that a restore has paused.",
-            () -> new ScheduledResumeCommand());
+            () -> new ScheduledCancelCommand());
   }
 }

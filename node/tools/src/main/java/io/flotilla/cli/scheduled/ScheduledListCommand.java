@@ -75,7 +75,8 @@ final class ScheduledListCommand extends WatchableAction<List<ScheduledListComma
       printer.terminal().note("More events wait. Raise --max to see them.");
     }
     if (Boolean.TRUE.equals(client.admin().describeTopic(topic).settings().schedulePaused())) {
-      printer.terminal().note("They are paused. To resume: flotilla scheduled resume " + topic);
+      String resume = "flotilla topic alter " + topic + " --reset schedule.paused";
+      printer.terminal().note("They are paused. To resume: " + resume);
     }
   }
 

@@ -173,6 +173,9 @@ final class SettingText {
     if (value == null && (name == Name.LOCAL_TIME || name == Name.LOCAL_BYTES)) {
       return UNLIMITED;
     }
+    if (value == null && name == Name.SCHEDULE_PAUSED) {
+      return "false";
+    }
     if (value instanceof Duration time) {
       return text(time);
     }

@@ -17,11 +17,20 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code flotilla topic alter NAME}: shows the changes and applies them. */
+/** {@code flotilla topic alter NAME...}: shows the changes and applies them. */
+@Command(
+    footer = {
+      "",
+      "A restore pauses retention and scheduled events, so that you can check them first.",
+      "After --reset retention.paused, events beyond the retention are deleted within a minute.",
+      "After --reset schedule.paused, overdue events are published at once."
+    })
 @Examples(
     value = {
       "flotilla topic alter orders --set retention.time=7d --reset retention.bytes",
@@ -31,6 +40,8 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla topic describe", "flotilla topic trim"})
 final class TopicAlterCommand extends ClusterAction<TopicAlterCommand.Output> {
 
+  private static final Set<Name> PAUSES = Set.of(Name.RETENTION_PAUSED, Name.SCHEDULE_PAUSED);
+
   /** The changes that were made, or would be. */
   record Output(String name, long topicId, List<Change> changes, boolean altered) {}
 
@@ -38,8 +49,18 @@ final class TopicAlterCommand extends ClusterAction<TopicAlterCommand.Output> {
   record Change(
       String name, String before, String sourceBefore, String after, String sourceAfter) {}
 
-  @Parameters(paramLabel = "NAME", description = "The topic.")
-  String name = "";
+  @Parameters(
+      paramLabel = "NAME",
+      arity = "0..*",
+      description = "The topic. Several are altered and reported in turn.")
+  List<String> names = List.of();
+
+  @Option(
+      names = "--all",
+      description =
+          "Instead of names, and only with --reset: all topics that have one of these settings,"
+              + " except those that are being restored.")
+  boolean all;
 
   @Option(names = "--set", paramLabel = "K=V", description = SettingText.FORMS)
   Map<String, String> set = new LinkedHashMap<>();
@@ -74,13 +95,16 @@ final class TopicAlterCommand extends ClusterAction<TopicAlterCommand.Output> {
 
   @Option(
       names = {"-y", "--yes"},
-      description = "Adds partitions without asking for confirmation.")
+      description = "Does not ask before it adds partitions, or resets a setting of all topics.")
   boolean yes;
 
   @Option(names = "--dry-run", description = "Shows what would change; then exits with 3.")
   boolean dryRun;
 
   @Mixin BackupFirst backup = new BackupFirst();
+
+  /** The topic that is being altered, for error messages. */
+  private String name = "";
 
   @Override
   protected Duration defaultTimeout() {
@@ -94,15 +118,53 @@ final class TopicAlterCommand extends ClusterAction<TopicAlterCommand.Output> {
 
   @Override
   protected String intent() {
-    return "alter topic \"" + name + "\"";
+    return name.isEmpty() ? "alter topics" : "alter topic \"" + name + "\"";
   }
 
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) throws IOException {
-    if (set.isEmpty() && reset.isEmpty() && partitions == 0 && replicas == 0) {
+    if (all != names.isEmpty()) {
+      throw cannot("it needs either names or --all", "flotilla topic alter --help");
+    }
+    name = all ? "" : names.get(0);
+    boolean sets = !set.isEmpty() || partitions != 0 || replicas != 0;
+    if (all && (sets || reset.isEmpty())) {
+      throw cannot("--all only resets settings", "name the topics, or give only --reset");
+    }
+    if (!sets && reset.isEmpty()) {
       throw cannot(
           "no change was given", "flotilla topic alter " + name + " --set retention.time=7d");
     }
+    boolean changed = false;
+    for (String topic : all ? topicsToReset(client, printer.terminal()) : names) {
+      name = topic;
+      changed |= alter(client, printer);
+    }
+    return dryRun && changed ? ExitCode.WOULD_CHANGE : ExitCode.DONE;
+  }
+
+  /** A reset may shorten the retention of every topic, so it asks, unless it only ends a pause. */
+  private List<String> topicsToReset(FlotillaClient client, Terminal terminal) throws IOException {
+    Set<Name> settings = SettingText.names(reset);
+    List<String> topics =
+        client.admin().listTopics().stream()
+            .filter(topic -> topic.restore().isEmpty())
+            .filter(topic -> settings.stream().anyMatch(topic.ownSettings()::has))
+            .map(TopicDescription::name)
+            .toList();
+    if (topics.isEmpty()) {
+      terminal.note("no topic sets " + String.join(" or ", reset) + ". Nothing changed.");
+    } else if (!yes && !dryRun && !PAUSES.containsAll(settings)) {
+      var sure = new TypedName(TopicRejections.named(topics), "all", "alter", "altered");
+      sure.requireTerminal(terminal);
+      terminal.note("This resets " + String.join(" and ", reset) + " of " + sure.what() + ".");
+      sure.ask(terminal);
+    }
+    return topics;
+  }
+
+  /** Returns whether the topic has changed, or would. */
+  private boolean alter(FlotillaClient client, Printer printer) throws IOException {
     TopicChange change =
         TopicChange.of(name, SettingText.settings(set))
             .withReset(SettingText.names(reset))
@@ -119,7 +181,7 @@ final class TopicAlterCommand extends ClusterAction<TopicAlterCommand.Output> {
     TopicDescription after = client.admin().alterTopic(change);
     List<Change> changes = changes(before, after);
     printer.one(new Output(name, before.topicId(), changes, !dryRun), TopicAlterCommand::text);
-    return dryRun && !changes.isEmpty() ? ExitCode.WOULD_CHANGE : ExitCode.DONE;
+    return !changes.isEmpty();
   }
 
   private void confirm(FlotillaClient client, int now, Terminal terminal) throws IOException {

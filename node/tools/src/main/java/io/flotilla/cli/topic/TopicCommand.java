@@ -44,10 +44,6 @@ public final class TopicCommand {
         .with(
             "restore",
             "Restores a topic from a backup, with its committed offsets.",
-            () -> new TopicRestoreCommand())
-        .with(
-            "resume-retention",
-            "Resumes the retention that a restore has paused.",
-            () -> new TopicResumeRetentionCommand());
+            () -> new TopicRestoreCommand());
   }
 }

@@ -146,8 +146,9 @@ record TopicSync(RestoreJob job, Catalog catalog, RestoreTarget target, RestoreC
           change(topic).setSet(topic.settings().toBuilder().setSchedulePaused(true)).build());
       warn(
           "scheduled events are paused, because some may have been published or cancelled since."
-              + " Check them, then run: flotilla scheduled resume "
-              + (job.getTopic().isEmpty() ? "--all" : topic.name()));
+              + " Check them, then run: flotilla topic alter "
+              + (job.getTopic().isEmpty() ? "--all" : topic.name())
+              + " --reset schedule.paused");
     }
   }
 

@@ -1,6 +1,7 @@
 package io.flotilla.client;
 
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -59,22 +60,38 @@ public record TopicSettings(
   public static final TopicSettings NONE =
       new TopicSettings(null, null, null, null, null, null, null);
 
-  /** The names of the settings. */
+  /** The list of all settings, from which the client, the command line and the console work. */
   public enum Name {
-    RETENTION_TIME,
-    RETENTION_BYTES,
-    CLEANUP,
-    COMPACTION_LAG_MIN,
-    COMPACTION_LAG_MAX,
-    COMPACTION_DIRTY_PERCENT,
-    TOMBSTONE_RETENTION,
-    COMPRESS,
-    MESSAGE_BYTES_MAX,
-    BACKUP,
-    RETENTION_PAUSED,
-    LOCAL_TIME,
-    LOCAL_BYTES,
-    SCHEDULE_PAUSED
+    RETENTION_TIME(Duration.class),
+    RETENTION_BYTES(Long.class),
+    CLEANUP(Cleanup.class),
+    COMPACTION_LAG_MIN(Duration.class),
+    COMPACTION_LAG_MAX(Duration.class),
+    COMPACTION_DIRTY_PERCENT(Integer.class),
+    TOMBSTONE_RETENTION(Duration.class),
+    COMPRESS(Boolean.class),
+    MESSAGE_BYTES_MAX(Integer.class),
+    BACKUP(Boolean.class),
+    RETENTION_PAUSED(Boolean.class),
+    LOCAL_TIME(Duration.class),
+    LOCAL_BYTES(Long.class),
+    SCHEDULE_PAUSED(Boolean.class);
+
+    private final Class<?> type;
+
+    Name(Class<?> type) {
+      this.type = type;
+    }
+
+    /** The class of its values. */
+    public Class<?> type() {
+      return type;
+    }
+
+    /** Its name on the command line, such as {@code retention.time}. */
+    public String key() {
+      return name().toLowerCase(Locale.ROOT).replace('_', '.');
+    }
   }
 
   public TopicSettings {
@@ -170,7 +187,8 @@ public record TopicSettings(
         || (localBytes != null && localBytes >= 0);
   }
 
-  private TopicSettings with(Name changed, Object value) {
+  /** Sets a setting by its name. The value must be of its {@link Name#type}. */
+  public TopicSettings with(Name changed, Object value) {
     return new TopicSettings(
         changed == Name.RETENTION_TIME ? (Duration) value : retentionTime,
         changed == Name.RETENTION_BYTES ? (Long) value : retentionBytes,

@@ -153,7 +153,11 @@ public final class AdminCalls implements Admin {
         AlterTopicRequest.newBuilder()
             .setTopic(change.topic())
             .setSet(TopicWire.settings(change.set()))
-            .addAllResetSettings(change.reset().stream().sorted().map(TopicWire::field).toList())
+            .addAllResetSettings(
+                change.reset().stream()
+                    .sorted()
+                    .map(name -> TopicWire.field(name).getName())
+                    .toList())
             .setPartitions(change.partitions())
             .setReplicationFactor(change.replicationFactor())
             .setValidateOnly(change.validateOnly())

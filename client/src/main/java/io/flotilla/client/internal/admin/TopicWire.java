@@ -1,11 +1,13 @@
 package io.flotilla.client.internal.admin;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.flotilla.client.Cleanup;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.PartitionTrim;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicResult;
 import io.flotilla.client.TopicSettings;
+import io.flotilla.client.TopicSettings.Name;
 import io.flotilla.client.internal.connection.CallErrors;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.CreateTopicsResponse;
@@ -16,6 +18,8 @@ import io.flotilla.proto.v1.TrimPartitionResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -88,22 +92,20 @@ final class TopicWire {
   }
 
   static TopicSettings settings(io.flotilla.proto.v1.TopicSettings wire) {
-    return new TopicSettings(
-        wire.hasRetentionMs() ? Duration.ofMillis(wire.getRetentionMs()) : null,
-        wire.hasRetentionBytes() ? (Long) wire.getRetentionBytes() : null,
-        wire.hasCleanup() ? cleanup(wire.getCleanup()) : null,
-        wire.hasCompactionLagMinMs() ? Duration.ofMillis(wire.getCompactionLagMinMs()) : null,
-        wire.hasCompactionLagMaxMs() ? Duration.ofMillis(wire.getCompactionLagMaxMs()) : null,
-        wire.hasCompactionDirtyPercent() ? (Integer) wire.getCompactionDirtyPercent() : null,
-        wire.hasTombstoneRetentionMs() ? Duration.ofMillis(wire.getTombstoneRetentionMs()) : null,
-        wire.hasCompress() ? (Boolean) wire.getCompress() : null,
-        wire.hasMessageBytesMax() ? (Integer) wire.getMessageBytesMax() : null,
-        wire.hasBackup() ? (Boolean) wire.getBackup() : null,
-        wire.hasRetentionPaused() ? (Boolean) wire.getRetentionPaused() : null,
-        wire.hasLocalMs() ? Duration.ofMillis(wire.getLocalMs()) : null,
-        wire.hasLocalBytes() ? (Long) wire.getLocalBytes() : null,
-        wire.hasSchedulePaused() ? (Boolean) wire.getSchedulePaused() : null,
-        wire.getKafkaSettingsMap());
+    Map<String, String> kafka = wire.getKafkaSettingsMap();
+    var settings =
+        new TopicSettings(
+            null, null, null, null, null, null, null, null, null, null, null, null, null, null,
+            kafka);
+    for (Name name : Name.values()) {
+      FieldDescriptor field = field(name);
+      Object value = name == Name.CLEANUP ? cleanup(wire.getCleanup()) : wire.getField(field);
+      if (wire.hasField(field) && value != null) {
+        boolean time = name.type() == Duration.class;
+        settings = settings.with(name, time ? Duration.ofMillis((Long) value) : value);
+      }
+    }
+    return settings;
   }
 
   /** Null for a value that this client does not know. */
@@ -118,78 +120,25 @@ final class TopicWire {
 
   static io.flotilla.proto.v1.TopicSettings settings(TopicSettings settings) {
     var wire = io.flotilla.proto.v1.TopicSettings.newBuilder();
-    if (settings.retentionTime() != null) {
-      wire.setRetentionMs(ms(settings.retentionTime()));
-    }
-    if (settings.retentionBytes() != null) {
-      wire.setRetentionBytes(settings.retentionBytes());
-    }
-    if (settings.cleanup() != null) {
-      wire.setCleanup(
-          switch (settings.cleanup()) {
-            case DELETE -> io.flotilla.proto.v1.Cleanup.CLEANUP_DELETE;
-            case COMPACT -> io.flotilla.proto.v1.Cleanup.CLEANUP_COMPACT;
-            case BOTH -> io.flotilla.proto.v1.Cleanup.CLEANUP_BOTH;
-          });
-    }
-    if (settings.compactionLagMin() != null) {
-      wire.setCompactionLagMinMs(ms(settings.compactionLagMin()));
-    }
-    if (settings.compactionLagMax() != null) {
-      wire.setCompactionLagMaxMs(ms(settings.compactionLagMax()));
-    }
-    if (settings.compactionDirtyPercent() != null) {
-      wire.setCompactionDirtyPercent(settings.compactionDirtyPercent());
-    }
-    if (settings.tombstoneRetention() != null) {
-      wire.setTombstoneRetentionMs(ms(settings.tombstoneRetention()));
-    }
-    if (settings.compress() != null) {
-      wire.setCompress(settings.compress());
-    }
-    if (settings.messageBytesMax() != null) {
-      wire.setMessageBytesMax(settings.messageBytesMax());
-    }
-    if (settings.backup() != null) {
-      wire.setBackup(settings.backup());
-    }
-    if (settings.retentionPaused() != null) {
-      wire.setRetentionPaused(settings.retentionPaused());
-    }
-    if (settings.localTime() != null) {
-      wire.setLocalMs(ms(settings.localTime()));
-    }
-    if (settings.localBytes() != null) {
-      wire.setLocalBytes(settings.localBytes());
-    }
-    if (settings.schedulePaused() != null) {
-      wire.setSchedulePaused(settings.schedulePaused());
+    for (Name name : Name.values()) {
+      Object value = settings.get(name);
+      if (value instanceof Duration time) {
+        // Saturates on overflow. The cluster rejects values out of range.
+        wire.setField(field(name), TimeUnit.MILLISECONDS.convert(time));
+      } else if (value instanceof Cleanup cleanup) {
+        wire.setCleanup(io.flotilla.proto.v1.Cleanup.valueOf("CLEANUP_" + cleanup.name()));
+      } else if (value != null) {
+        wire.setField(field(name), value);
+      }
     }
     return wire.putAllKafkaSettings(settings.kafka()).build();
   }
 
-  /** Converts to milliseconds, saturating on overflow. The cluster rejects values out of range. */
-  private static long ms(Duration duration) {
-    return TimeUnit.MILLISECONDS.convert(duration);
-  }
-
-  /** The setting's field name in the protocol. */
-  static String field(TopicSettings.Name name) {
-    return switch (name) {
-      case RETENTION_TIME -> "retention_ms";
-      case RETENTION_BYTES -> "retention_bytes";
-      case CLEANUP -> "cleanup";
-      case COMPACTION_LAG_MIN -> "compaction_lag_min_ms";
-      case COMPACTION_LAG_MAX -> "compaction_lag_max_ms";
-      case COMPACTION_DIRTY_PERCENT -> "compaction_dirty_percent";
-      case TOMBSTONE_RETENTION -> "tombstone_retention_ms";
-      case COMPRESS -> "compress";
-      case MESSAGE_BYTES_MAX -> "message_bytes_max";
-      case BACKUP -> "backup";
-      case RETENTION_PAUSED -> "retention_paused";
-      case LOCAL_TIME -> "local_ms";
-      case LOCAL_BYTES -> "local_bytes";
-      case SCHEDULE_PAUSED -> "schedule_paused";
-    };
+  /** The setting's field in the protocol. It has the same name, but a duration ends in "_ms". */
+  static FieldDescriptor field(Name name) {
+    String field = name.name().toLowerCase(Locale.ROOT);
+    return io.flotilla.proto.v1.TopicSettings.getDescriptor()
+        .findFieldByName(
+            name.type() == Duration.class ? field.replace("_time", "") + "_ms" : field);
   }
 }

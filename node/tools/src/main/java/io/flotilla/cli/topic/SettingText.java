@@ -35,17 +35,14 @@ final class SettingText {
           + " schedule.paused=true: publish no scheduled events. Repeatable.";
 
   private static final String UNLIMITED = "unlimited";
+  private static final List<String> UNITS = List.of("B", "KiB", "MiB", "GiB", "TiB");
   private static final Pattern SIZE = Pattern.compile("(\\d{1,15})(B|KiB|MiB|GiB|TiB)?");
 
   private SettingText() {}
 
-  static String name(Name name) {
-    return name.name().toLowerCase(Locale.ROOT).replace('_', '.');
-  }
-
   private static Name name(String text) {
     for (Name name : Name.values()) {
-      if (name(name).equals(text)) {
+      if (name.key().equals(text)) {
         return name;
       }
     }
@@ -53,9 +50,7 @@ final class SettingText {
         "cannot use the setting \"" + text + "\"",
         "topics have no such setting",
         "use one of "
-            + Arrays.stream(Name.values())
-                .map(SettingText::name)
-                .collect(Collectors.joining(", ")));
+            + Arrays.stream(Name.values()).map(Name::key).collect(Collectors.joining(", ")));
   }
 
   static Set<Name> names(List<String> texts) {
@@ -67,101 +62,65 @@ final class SettingText {
   static TopicSettings settings(Map<String, String> texts) {
     TopicSettings settings = TopicSettings.NONE;
     for (Map.Entry<String, String> text : texts.entrySet()) {
-      settings = with(settings, name(text.getKey()), text.getValue());
+      Name name = name(text.getKey());
+      settings = settings.with(name, parse(name, text.getValue()));
     }
     return settings;
   }
 
-  private static TopicSettings with(TopicSettings settings, Name name, String text) {
-    return switch (name) {
-      case RETENTION_TIME -> settings.withRetentionTime(time(name, text));
-      case RETENTION_BYTES -> settings.withRetentionBytes(bytes(name, text, Long.MAX_VALUE));
-      case LOCAL_TIME -> settings.withLocalTime(time(name, text));
-      case LOCAL_BYTES -> settings.withLocalBytes(bytes(name, text, Long.MAX_VALUE));
-      case CLEANUP -> settings.withCleanup(cleanup(text));
-      case COMPACTION_LAG_MIN -> settings.withCompactionLagMin(time(name, text));
-      case COMPACTION_LAG_MAX -> settings.withCompactionLagMax(time(name, text));
-      case COMPACTION_DIRTY_PERCENT -> settings.withCompactionDirtyPercent(percent(text));
-      case TOMBSTONE_RETENTION -> settings.withTombstoneRetention(time(name, text));
-      case COMPRESS -> settings.withCompress(truth(name, text));
-      case BACKUP -> settings.withBackup(truth(name, text));
-      case RETENTION_PAUSED -> settings.withRetentionPaused(truth(name, text));
-      case SCHEDULE_PAUSED -> settings.withSchedulePaused(truth(name, text));
-      case MESSAGE_BYTES_MAX ->
-          settings.withMessageBytesMax((int) bytes(name, text, Integer.MAX_VALUE));
-    };
-  }
-
-  private static Cleanup cleanup(String text) {
-    for (Cleanup cleanup : Cleanup.values()) {
-      if (text(cleanup).equals(text)) {
-        return cleanup;
+  private static Object parse(Name name, String text) {
+    if (name.type() == Duration.class) {
+      try {
+        return text.equals(UNLIMITED)
+            ? TopicSettings.FOREVER
+            : new DurationConverter().convert(text);
+      } catch (TypeConversionException e) {
+        throw invalid(name, text, "a duration in ms, s, m, h or d, or unlimited", "7d");
       }
     }
-    throw CliException.usage(
-        "cannot set cleanup to \"" + text + "\"",
-        "it is not one of delete, compact and both",
-        "use for example --set cleanup=compact");
+    if (name.type() == Boolean.class) {
+      require(name, text, "true|false", "true or false", "false");
+      return Boolean.valueOf(text);
+    }
+    if (name.type() == Cleanup.class) {
+      require(name, text, "delete|compact|both", "delete, compact or both", "compact");
+      return Cleanup.valueOf(text.toUpperCase(Locale.ROOT));
+    }
+    if (name == Name.COMPACTION_DIRTY_PERCENT) {
+      require(name, text, "\\d{1,3}%?", "a number from 0 to 100", "50");
+      return Integer.valueOf(text.replace("%", ""));
+    }
+    if (name.type() == Integer.class) {
+      return (int) bytes(name, text, Integer.MAX_VALUE, "100KiB, or --reset " + name.key());
+    }
+    return text.equals(UNLIMITED)
+        ? TopicSettings.UNLIMITED
+        : bytes(name, text, Long.MAX_VALUE, "1GiB, or the value unlimited");
   }
 
-  private static boolean truth(Name name, String text) {
-    if (!text.matches("true|false")) {
-      throw CliException.usage(
-          "cannot set " + name(name) + " to \"" + text + "\"",
-          "it is neither true nor false",
-          "use for example --set " + name(name) + "=false");
-    }
-    return Boolean.parseBoolean(text);
-  }
-
-  private static int percent(String text) {
-    if (!text.matches("\\d{1,3}%?")) {
-      throw CliException.usage(
-          "cannot set compaction.dirty.percent to \"" + text + "\"",
-          "it is not a number from 0 to 100",
-          "use for example --set compaction.dirty.percent=50");
-    }
-    return Integer.parseInt(text.replace("%", ""));
-  }
-
-  private static Duration time(Name name, String text) {
-    if (text.equals(UNLIMITED)) {
-      return TopicSettings.FOREVER;
-    }
-    try {
-      return new DurationConverter().convert(text);
-    } catch (TypeConversionException e) {
-      throw CliException.usage(
-          "cannot set " + name(name) + " to \"" + text + "\"",
-          String.valueOf(e.getMessage()),
-          "use for example --set " + name(name) + "=7d");
-    }
-  }
-
-  private static long bytes(Name name, String text, long max) {
-    if (name != Name.MESSAGE_BYTES_MAX && text.equals(UNLIMITED)) {
-      return TopicSettings.UNLIMITED;
-    }
+  private static long bytes(Name name, String text, long max, String example) {
     Matcher size = SIZE.matcher(text);
-    if (!size.matches()) {
-      throw notASize(name, text);
+    if (size.matches()) {
+      int shift = size.group(2) == null ? 0 : 10 * UNITS.indexOf(size.group(2));
+      long number = Long.parseLong(size.group(1));
+      if (number <= max >> shift) {
+        return number << shift;
+      }
     }
-    String unit = size.group(2) == null ? "B" : size.group(2);
-    int shift = 10 * List.of("B", "KiB", "MiB", "GiB", "TiB").indexOf(unit);
-    long number = Long.parseLong(size.group(1));
-    if (number > max >> shift) {
-      throw notASize(name, text);
-    }
-    return number << shift;
+    throw invalid(name, text, "a size such as 512MiB or 1GiB", example);
   }
 
-  private static CliException notASize(Name name, String text) {
+  private static void require(Name name, String text, String regex, String what, String example) {
+    if (!text.matches(regex)) {
+      throw invalid(name, text, what, example);
+    }
+  }
+
+  private static CliException invalid(Name name, String text, String what, String example) {
     return CliException.usage(
-        "cannot set " + name(name) + " to \"" + text + "\"",
-        "it is not a size such as 512MiB or 1GiB",
-        name == Name.RETENTION_BYTES
-            ? "use for example --set retention.bytes=1GiB or --set retention.bytes=unlimited"
-            : "use for example --set " + name(name) + "=100KiB, or --reset " + name(name));
+        "cannot set " + name.key() + " to \"" + text + "\"",
+        "it is not " + what,
+        "use for example --set " + name.key() + "=" + example);
   }
 
   /** A setting's value in the form that {@code --set} accepts. */
@@ -170,43 +129,23 @@ final class SettingText {
     if (name == Name.MESSAGE_BYTES_MAX) {
       return value instanceof Integer bytes ? text(bytes.longValue()) : "batch.max-bytes";
     }
-    if (value == null && (name == Name.LOCAL_TIME || name == Name.LOCAL_BYTES)) {
-      return UNLIMITED;
-    }
-    if (value == null && name == Name.SCHEDULE_PAUSED) {
-      return "false";
+    if (value == null) {
+      return switch (name) {
+        case LOCAL_TIME, LOCAL_BYTES -> UNLIMITED;
+        case SCHEDULE_PAUSED -> "false";
+        default -> "?";
+      };
     }
     if (value instanceof Duration time) {
-      return text(time);
+      return time.isNegative() ? UNLIMITED : DurationConverter.text(time);
     }
-    if (value instanceof Long bytes) {
-      return text(bytes);
-    }
-    return value instanceof Cleanup cleanup
-        ? text(cleanup)
-        : value == null ? "?" : value.toString();
+    return value instanceof Long bytes ? text(bytes) : value.toString().toLowerCase(Locale.ROOT);
   }
 
-  private static String text(Cleanup cleanup) {
-    return cleanup.name().toLowerCase(Locale.ROOT);
-  }
-
-  private static String text(Duration time) {
-    return time.isNegative() ? UNLIMITED : DurationConverter.text(time);
-  }
-
+  /** Uses the largest unit that divides the size. */
   private static String text(long bytes) {
-    if (bytes < 0) {
-      return UNLIMITED;
-    }
-    String[] units = {"TiB", "GiB", "MiB", "KiB"};
-    for (int i = 0; i < units.length; i++) {
-      int shift = 10 * (units.length - i);
-      if (bytes > 0 && bytes % (1L << shift) == 0) {
-        return (bytes >> shift) + units[i];
-      }
-    }
-    return bytes + "B";
+    int unit = bytes == 0 ? 0 : Math.min(UNITS.size() - 1, Long.numberOfTrailingZeros(bytes) / 10);
+    return bytes < 0 ? UNLIMITED : (bytes >> (10 * unit)) + UNITS.get(unit);
   }
 
   static String source(TopicSettings own, Name name) {
@@ -217,7 +156,7 @@ final class SettingText {
     List<SettingRow> rows = new ArrayList<>();
     for (Name name : Name.values()) {
       if (inForce.has(name)) {
-        rows.add(new SettingRow(name(name), value(inForce, name), source(own, name)));
+        rows.add(new SettingRow(name.key(), value(inForce, name), source(own, name)));
       }
     }
     new TreeMap<>(own.kafka())

@@ -204,7 +204,7 @@ final class TopicAlterCommand extends ClusterAction<TopicAlterCommand.Output> {
     for (Name setting : Name.values()) {
       Change change =
           new Change(
-              SettingText.name(setting),
+              setting.key(),
               SettingText.value(before.settings(), setting),
               SettingText.source(before.ownSettings(), setting),
               SettingText.value(after.settings(), setting),

@@ -292,36 +292,25 @@ public final class Actions {
   private static TopicSettings settings(JsonNode wish) {
     TopicSettings settings = TopicSettings.NONE;
     for (Map.Entry<String, JsonNode> field : wish.properties()) {
-      JsonNode value = field.getValue();
-      Duration time = Duration.ofMillis(value.asLong());
-      settings =
-          switch (setting(field.getKey())) {
-            case RETENTION_TIME -> settings.withRetentionTime(time);
-            case RETENTION_BYTES -> settings.withRetentionBytes(value.asLong());
-            case LOCAL_TIME -> settings.withLocalTime(time);
-            case LOCAL_BYTES -> settings.withLocalBytes(value.asLong());
-            case CLEANUP -> settings.withCleanup(cleanup(value.asText()));
-            case COMPACTION_LAG_MIN -> settings.withCompactionLagMin(time);
-            case COMPACTION_LAG_MAX -> settings.withCompactionLagMax(time);
-            case COMPACTION_DIRTY_PERCENT -> settings.withCompactionDirtyPercent(value.asInt());
-            case TOMBSTONE_RETENTION -> settings.withTombstoneRetention(time);
-            case COMPRESS -> settings.withCompress(truth(field));
-            case BACKUP -> settings.withBackup(truth(field));
-            case SCHEDULE_PAUSED -> settings.withSchedulePaused(truth(field));
-            case RETENTION_PAUSED -> settings.withRetentionPaused(truth(field));
-            case MESSAGE_BYTES_MAX ->
-                settings.withMessageBytesMax(Ints.saturatedCast(value.asLong()));
-          };
+      TopicSettings.Name name = setting(field.getKey());
+      settings = settings.with(name, value(name, field.getValue()));
     }
     return settings;
   }
 
-  private static boolean truth(Map.Entry<String, JsonNode> setting) {
-    String word = setting.getValue().asText();
-    if (!word.matches("true|false")) {
-      throw Rejection.badRequest(setting.getKey() + " must be true or false");
+  private static Object value(TopicSettings.Name name, JsonNode value) {
+    if (name.type() == Duration.class) {
+      return Duration.ofMillis(value.asLong());
+    } else if (name.type() == Long.class) {
+      return value.asLong();
+    } else if (name.type() == Integer.class) {
+      return Ints.saturatedCast(value.asLong());
+    } else if (name.type() == Cleanup.class) {
+      return cleanup(value.asText());
+    } else if (!value.asText().matches("true|false")) {
+      throw Rejection.badRequest(name.key() + " must be true or false");
     }
-    return Boolean.parseBoolean(word);
+    return Boolean.valueOf(value.asText());
   }
 
   private static Cleanup cleanup(String word) {

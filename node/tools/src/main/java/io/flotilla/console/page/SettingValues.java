@@ -27,7 +27,7 @@ final class SettingValues {
       Object value = settings.get(name);
       if (value != null) {
         values.put(
-            name.name().toLowerCase(Locale.ROOT).replace('_', '.'),
+            name.key(),
             value instanceof Duration time
                 ? time.toMillis()
                 : value instanceof Enum<?> word ? word.name().toLowerCase(Locale.ROOT) : value);

@@ -7,6 +7,9 @@ import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.topic.TopicDetail.SettingRow;
 import io.flotilla.client.TopicSettings;
 import io.flotilla.client.TopicSettings.Name;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -72,5 +75,14 @@ final class SettingTextTest {
         .containsExactly(
             new SettingRow("retention.time", "1h", "topic"),
             new SettingRow("retention.bytes", "unlimited", "default"));
+  }
+
+  @Test
+  void theHelpAndTheConsoleExplainEverySetting() throws IOException {
+    String console = Files.readString(Path.of("src/console/src/settings.ts"));
+    for (Name name : Name.values()) {
+      assertThat(SettingText.FORMS).contains(name.key() + "=");
+      assertThat(console).contains("name: '" + name.key() + "'");
+    }
   }
 }

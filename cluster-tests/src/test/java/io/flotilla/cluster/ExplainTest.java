@@ -51,13 +51,14 @@ class ExplainTest {
 
   /** Use case: publish while a majority of the nodes is down. */
   @Test
-  void explainPartitionNamesTheNodesThatWereKilled() throws IOException {
+  void theDoctorNamesTheNodesThatWereKilled() throws IOException {
     cluster.createTopic("orders", 1);
     cluster.awaitReady();
     cluster.awaitCaughtUp();
-    Script.Result well = flotilla("explain", "partition", "orders-0");
+    Script.Result well = flotilla("doctor", "--partition", "orders-0");
     assertThat(well.exitCode()).as(well.output()).isZero();
-    assertThat(well.output()).contains("orders-0 is well: node ", "all 3 replicas answer");
+    assertThat(well.output())
+        .contains("orders-0 can be written to: node ", "all 3 replicas answer");
     assertThat(flotilla("cluster", "health").exitCode()).isZero();
 
     cluster.kill(2);
@@ -65,20 +66,19 @@ class ExplainTest {
     Await.until(
         "the one that is left does not lead any more",
         SOON,
-        () -> flotilla("explain", "partition", "orders-0").output().contains("has no leader"));
-    Script.Result ill = flotilla("explain", "partition", "orders-0");
+        () -> flotilla("doctor", "--partition", "orders-0").output().contains("has no leader"));
+    Script.Result ill = flotilla("doctor", "--partition", "orders-0");
     assertThat(ill.exitCode()).as(ill.output()).isEqualTo(1);
     assertThat(ill.output())
-        .contains("orders-0 has no leader: nothing can be written to it")
-        .contains("2 of its 3 replicas do not answer: node 2 at ", ", node 3 at ")
-        .containsPattern("node 3 at \\S+ for \\d+ (ms|s|min);")
-        .contains("a leader needs 2 of 3 that answer", "bring back node 2 or node 3: start it");
+        .contains(
+            "orders-0 cannot be written to: 1 of its 3 replicas answers, but a leader needs 2")
+        .contains("node 2 at ", "node 3 at ", "start it on the same folder");
     JsonNode json =
         new ObjectMapper()
-            .readTree(flotilla("explain", "partition", "orders-0", "-o", "json").output());
+            .readTree(flotilla("doctor", "--partition", "orders-0", "-o", "json").output());
     assertThat(json.get("result").asText()).isEqualTo("fail");
-    assertThat(json.get("writable").asBoolean()).isFalse();
-    for (JsonNode replica : json.get("replicas")) {
+    assertThat(json.get("partition").get("writable").asBoolean()).isFalse();
+    for (JsonNode replica : json.get("partition").get("replicas")) {
       assertThat(replica.get("silent_ms").isNull())
           .as(replica.toString())
           .isEqualTo(replica.get("node").asInt() == 1);
@@ -105,7 +105,7 @@ class ExplainTest {
     Script.Result again = flotilla("cluster", "health", "--wait", "--timeout", "50s");
     assertThat(again.exitCode()).as(again.output()).isZero();
     assertThat(again.output()).contains("healthy: all 3 nodes answer");
-    assertThat(flotilla("explain", "partition", "orders-0").exitCode()).isZero();
+    assertThat(flotilla("doctor", "--partition", "orders-0").exitCode()).isZero();
   }
 
   @Test

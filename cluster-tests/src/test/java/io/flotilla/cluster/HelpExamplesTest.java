@@ -63,7 +63,7 @@ class HelpExamplesTest {
           "flotilla explain group billing",
           "flotilla explain group billing -o json",
           "flotilla doctor",
-          "flotilla doctor --fail-on warn -o json",
+          "flotilla doctor --partition orders-2 --fail-on warn -o json",
           "flotilla doctor --only DiskFullSoon,ClockSkew");
 
   /** These change state that other examples read. */

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
       "flotilla explain error",
       "flotilla explain error DISK_FULL OUTCOME_UNKNOWN -o json"
     },
-    seeAlso = {"flotilla explain partition", "flotilla help"})
+    seeAlso = {"flotilla doctor", "flotilla help"})
 final class ExplainErrorCommand extends Action<List<ExplainErrorCommand.Row>> {
 
   /** An error reason. */

@@ -12,7 +12,6 @@ import io.flotilla.cli.command.HelpLayout;
 import io.flotilla.cli.demo.DemoCommands;
 import io.flotilla.cli.doctor.DoctorCommand;
 import io.flotilla.cli.doctor.ExplainGroupCommand;
-import io.flotilla.cli.doctor.ExplainPartitionCommand;
 import io.flotilla.cli.group.GroupCommand;
 import io.flotilla.cli.local.UpCommand;
 import io.flotilla.cli.output.Terminal;
@@ -151,7 +150,7 @@ final class FlotillaCommand {
         .with("help", "Shows the help of a command, as its --help does.", () -> new HelpCommand())
         .with(
             "explain",
-            "Explains a partition, a consumer group or an error: what is wrong and what to do.",
+            "Explains a consumer group or an error: what is wrong and what to do.",
             () -> explain())
         .with(
             "completion",
@@ -166,15 +165,8 @@ final class FlotillaCommand {
   /** Without a subcommand, the argument is an error reason. */
   private static CommandTable explain() {
     return new CommandTable(
-            List.of(
-                "flotilla explain partition orders-2",
-                "flotilla explain group billing",
-                "flotilla explain error DISK_FULL"),
-            List.of("flotilla doctor"))
-        .with(
-            "partition",
-            "Checks whether a partition is writable. If not, shows the cause and the fix.",
-            () -> new ExplainPartitionCommand())
+            List.of("flotilla explain group billing", "flotilla explain error DISK_FULL"),
+            List.of("flotilla doctor --partition TOPIC-PARTITION"))
         .with(
             "group",
             "Checks whether a consumer group keeps up. If not, shows the cause and the fix.",

@@ -44,9 +44,11 @@ final class NameCompletion {
           3:topic:describe | *:topic:alter | 3:topic:trim | *:topic:delete) kind=topic ;;
           3:topic:move-leader | 3:topic:restore) kind=topic ;;
           3:scheduled:list | 3:scheduled:cancel) kind=topic ;;
-          3:explain:partition) kind=topic behind=- ;;
           3:group:describe | 3:group:reset | 3:group:delete | 3:explain:group) kind=group ;;
           *:explain:error) kind=reason ;;
+        esac
+        case "${COMP_WORDS[1]}:${COMP_WORDS[COMP_CWORD - 1]}" in
+          doctor:--partition) kind=topic behind=- ;;
         esac
         case "${COMP_WORDS[COMP_CWORD - 1]}:${COMP_WORDS[2]}" in
           -g:* | --group:*) kind=group behind= ;;
@@ -104,8 +106,8 @@ final class NameCompletion {
       __fish_seen_subcommand_from describe alter trim reset delete move-leader restore" \
       -f -a "(__flotilla_names $noun)"
       end
-      complete -c flotilla -n '__fish_seen_subcommand_from explain; and \
-      __fish_seen_subcommand_from partition' -f -a '(__flotilla_names topic -)'
+      complete -c flotilla -n '__fish_seen_subcommand_from doctor' -l partition -x \
+      -a '(__flotilla_names topic -)'
       complete -c flotilla -n '__fish_seen_subcommand_from explain; and \
       __fish_seen_subcommand_from group' -f -a '(__flotilla_names group)'
       complete -c flotilla -n '__fish_seen_subcommand_from explain; and \

@@ -227,11 +227,11 @@ public final class GroupDiagnosis {
     String topic = lag.now().partition().topic();
     String name = DisplayFormat.shellWord(group.name());
     return switch (status) {
-      case UNKNOWN -> "flotilla explain partition " + lag.name();
+      case UNKNOWN -> "flotilla doctor --partition " + lag.name();
       case OBSTRUCTED ->
           "at a limit, retry or skip failing events: flotilla group failing "
               + name
-              + "; otherwise: flotilla explain partition "
+              + "; otherwise: flotilla doctor --partition "
               + lag.name();
       case FAILING -> "see why: flotilla group failing " + name;
       case PARKED -> "fix the cause, then: flotilla group retry " + name + " --all-parked";

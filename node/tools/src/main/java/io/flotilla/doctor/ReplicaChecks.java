@@ -53,7 +53,7 @@ public final class ReplicaChecks {
         (partition, replicas) -> {
           if (replicas.stream().noneMatch(replica -> replica.role() == Role.LEADER)) {
             if (found.isEmpty()) {
-              found.shownBy("flotilla", "explain", "partition", name(partition));
+              found.shownBy("flotilla", "doctor", "--partition", name(partition));
             }
             found.fail(name(partition) + " has no leader: publishing fails");
           }

@@ -69,7 +69,6 @@ final class AllCommandsTest {
             "flotilla search",
             "flotilla top",
             "flotilla explain error",
-            "flotilla explain partition",
             "flotilla explain group",
             "flotilla completion",
             "flotilla version",

@@ -49,7 +49,7 @@ final class CompletionCommandTest {
         .doesNotContain("1");
     assertThat(bash(script, "flotilla", "up", "--node", "2")).containsExactly("2");
     assertThat(bash(script, "flotilla", "explain", "error", "DISK")).containsExactly("DISK_FULL");
-    assertThat(bash(script, "flotilla", "explain", "partition", "us")).containsExactly("users-");
+    assertThat(bash(script, "flotilla", "doctor", "--partition", "us")).containsExactly("users-");
     assertThat(bash(script, "flotilla", "explain", "group", "")).containsExactly("billing");
   }
 
@@ -131,7 +131,7 @@ final class CompletionCommandTest {
     assertThat(zsh(folder, "topic describe us")).isEqualTo("topic describe users");
     assertThat(zsh(folder, "group delete b")).isEqualTo("group delete billing");
     assertThat(zsh(folder, "explain error DISK")).isEqualTo("explain error DISK_FULL");
-    assertThat(zsh(folder, "explain partition us")).isEqualTo("explain partition users-");
+    assertThat(zsh(folder, "doctor --partition us")).isEqualTo("doctor --partition users-");
   }
 
   /** Returns the command line that runs after Tab and Enter. */
@@ -167,7 +167,7 @@ final class CompletionCommandTest {
     assertThat(fish(folder, "group delete b")).containsExactly("billing");
     assertThat(fish(folder, "topic move-leader orders --to ")).containsExactly("1", "2", "3");
     assertThat(fish(folder, "explain error DISK")).containsExactly("DISK_FULL");
-    assertThat(fish(folder, "explain partition us")).containsExactly("users-");
+    assertThat(fish(folder, "doctor --partition us")).containsExactly("users-");
   }
 
   /** The completions that fish offers, without their descriptions. */

@@ -59,7 +59,7 @@ final class ExplainErrorCommandTest {
         .isEqualTo(CommandLineRun.of("explain", "error", "DISK_FULL", "-o", "json").out());
     assertThat(CommandLineRun.of("explain", "--help").out())
         .contains("Usage: flotilla explain", "partition", "group");
-    assertThat(CommandLineRun.of("explain", "partition", "orders").err())
+    assertThat(CommandLineRun.of("doctor", "--partition", "orders").err())
         .contains("\"orders\" is not TOPIC-PARTITION");
   }
 

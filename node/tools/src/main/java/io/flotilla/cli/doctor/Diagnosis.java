@@ -11,9 +11,10 @@ import io.flotilla.text.DisplayFormat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
-/** The output of {@code doctor}. */
-record Diagnosis(String result, List<Row> checks) {
+/** The output of {@code doctor}. Its partition is null without {@code --partition}. */
+record Diagnosis(String result, List<Row> checks, @Nullable PartitionRow partition) {
 
   private static final String NOT_ASKED =
       "not checked, because they need metrics over time: PublishFailing, PublishSlow,"
@@ -41,6 +42,35 @@ record Diagnosis(String result, List<Row> checks) {
     }
   }
 
+  /** Whether a partition is writable. Its replicas begin with that of the preferred leader. */
+  record PartitionRow(
+      String message,
+      boolean writable,
+      @Nullable Integer leader,
+      @Nullable Long term,
+      int majority,
+      List<ReplicaRow> replicas) {
+
+    List<String> table(boolean wide) {
+      return new Table<ReplicaRow>()
+          .number("NODE", ReplicaRow::node)
+          .text("ADDRESS", ReplicaRow::address)
+          .text("ROLE", row -> row.role().equals("unknown") ? "silent" : row.role())
+          .number("SILENT S", row -> row.silentMs() == null ? Text.NONE : row.silentMs() / 1000)
+          .number("END", ReplicaRow::end)
+          .number("LAG EVENTS", ReplicaRow::lagEvents)
+          .render(replicas, wide);
+    }
+  }
+
+  record ReplicaRow(
+      int node,
+      String address,
+      String role,
+      @Nullable Long silentMs,
+      @Nullable Long end,
+      @Nullable Long lagEvents) {}
+
   static Diagnosis of(Evidence evidence, Set<Check> wanted) {
     List<Finding> findings = new ArrayList<>(Checks.all(evidence));
     findings.removeIf(finding -> !wanted.contains(finding.check()));
@@ -49,7 +79,7 @@ record Diagnosis(String result, List<Row> checks) {
         wanted.size() < Check.values().length
             && findings.stream().anyMatch(one -> one.verdict() == Verdict.UNKNOWN);
     Verdict result = unanswered ? Verdict.FAIL : Checks.result(findings);
-    return new Diagnosis(result.text(), findings.stream().map(Row::of).toList());
+    return new Diagnosis(result.text(), findings.stream().map(Row::of).toList(), null);
   }
 
   List<String> text(boolean wide) {
@@ -72,8 +102,14 @@ record Diagnosis(String result, List<Row> checks) {
       }
     }
     lines.add("");
-    lines.add(NOT_ASKED);
-    lines.add(result.equals("ok") ? "nothing is wrong" : "something is wrong: " + result);
+    if (partition == null) {
+      lines.add(NOT_ASKED);
+      lines.add(result.equals("ok") ? "nothing is wrong" : "something is wrong: " + result);
+    } else {
+      lines.addAll(partition.table(wide));
+      lines.add("");
+      lines.add(Text.printable(partition.message()));
+    }
     return lines;
   }
 }

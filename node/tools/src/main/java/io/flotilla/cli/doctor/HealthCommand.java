@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
       "flotilla cluster health --wait --timeout 2m",
       "flotilla cluster health -o json"
     },
-    seeAlso = {"flotilla doctor", "flotilla explain partition"})
+    seeAlso = {"flotilla doctor"})
 public final class HealthCommand extends ClusterAction<Health> {
 
   private static final Duration ASK_EVERY = Duration.ofMillis(500);

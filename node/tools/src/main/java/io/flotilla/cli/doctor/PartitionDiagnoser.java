@@ -1,6 +1,6 @@
 package io.flotilla.cli.doctor;
 
-import io.flotilla.cli.doctor.PartitionCase.ReplicaRow;
+import io.flotilla.cli.doctor.Diagnosis.ReplicaRow;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.ClusterDescription;
 import io.flotilla.client.Leader;
@@ -11,7 +11,7 @@ import io.flotilla.client.PartitionDescription;
 import io.flotilla.client.ReplicaDescription;
 import io.flotilla.client.ReplicaDescription.Role;
 import io.flotilla.client.TopicPartition;
-import io.flotilla.doctor.Check;
+import io.flotilla.doctor.Checks;
 import io.flotilla.doctor.Finding;
 import io.flotilla.doctor.NodeChecks;
 import io.flotilla.doctor.ReplicaChecks;
@@ -135,42 +135,41 @@ final class PartitionDiagnoser {
     return replicas;
   }
 
-  PartitionCase diagnose(TopicPartition which) {
-    List<Reason> reasons = reasons();
-    boolean writable = leader != null && voting >= majority && full().isEmpty();
-    Verdict verdict = !writable ? Verdict.FAIL : reasons.isEmpty() ? Verdict.OK : Verdict.WARN;
-    return new PartitionCase(
-        which.topic(),
-        which.partition(),
-        verdict.text(),
-        cluster.runningMoves().stream()
-            .reduce(message(verdict), (said, move) -> said + "; " + move),
-        where(),
-        reasons,
-        writable,
-        leader == null ? null : leader.nodeId(),
-        leader == null ? null : leader.term(),
-        majority,
-        partition.replicas().stream().map(this::row).toList());
+  Diagnosis diagnose() {
+    List<Finding> findings = new ArrayList<>(ReplicaChecks.all(cluster));
+    findings.add(NodeChecks.down(cluster, Map.of()));
+    findings.add(NodeChecks.disks(cluster));
+    findings.sort(Comparator.comparing(Finding::verdict).reversed());
+    boolean full = cluster.nodes().stream().anyMatch(node -> node.diskState() == DiskState.FULL);
+    boolean writable = leader != null && voting >= majority && !full;
+    List<String> message = new ArrayList<>(List.of(name + status(full)));
+    message.addAll(cluster.runningMoves());
+    if (!hasReports) {
+      message.add("its offsets are unknown, because one call reports at most 10,000 replicas");
+    }
+    return new Diagnosis(
+        (writable ? Checks.result(findings) : Verdict.FAIL).text(),
+        findings.stream().map(Diagnosis.Row::of).toList(),
+        new Diagnosis.PartitionRow(
+            String.join("; ", message),
+            writable,
+            leader == null ? null : leader.nodeId(),
+            leader == null ? null : leader.term(),
+            majority,
+            partition.replicas().stream().map(this::row).toList()));
   }
 
-  private String message(Verdict verdict) {
-    if (leader == null) {
-      return name + " has no leader: nothing can be written to it";
-    }
-    String led = "node " + leader.nodeId() + " leads it in term " + leader.term();
+  private String status(boolean full) {
     if (voting < majority) {
-      return name + " cannot be written to: " + led + ", but " + answering();
+      return " cannot be written to: " + answering() + ", but a leader needs " + majority;
     }
-    if (verdict == Verdict.FAIL) {
-      return name + " cannot be written to, only read: a disk is full";
+    if (leader == null) {
+      return " has no leader: " + answering() + ", enough to elect one, which takes seconds";
     }
-    return name
-        + (verdict == Verdict.OK ? " is well" : " is degraded, but can be written to")
-        + ": "
-        + led
-        + ", and "
-        + answering();
+    return full
+        ? " cannot be written to, only read: a disk is full"
+        : " can be written to: node %d leads it in term %d, and %s"
+            .formatted(leader.nodeId(), leader.term(), answering());
   }
 
   private String answering() {
@@ -179,119 +178,6 @@ final class PartitionDiagnoser {
       return all == 1 ? "its only replica answers" : "all " + all + " replicas answer";
     }
     return voting + " of its " + all + (voting == 1 ? " replicas answers" : " replicas answer");
-  }
-
-  private String where() {
-    return "node "
-        + cluster.answeredBy()
-        + ", which queried "
-        + (hasReports
-            ? "every node that holds a replica"
-            : "all nodes; one call reports at most 10,000 replicas, and those of "
-                + name
-                + " are not among them: their offsets are unknown");
-  }
-
-  private List<Reason> reasons() {
-    List<Finding> findings = new ArrayList<>(ReplicaChecks.all(cluster));
-    findings.add(NodeChecks.down(cluster, Map.of()));
-    if (!full().isEmpty()) { // A nearly full disk blocks nothing; doctor reports it.
-      findings.add(NodeChecks.disks(cluster));
-    }
-    return findings.stream()
-        .filter(Finding::wrong)
-        .sorted(Comparator.comparing(Finding::verdict).reversed())
-        .flatMap(finding -> reasons(finding).stream())
-        .toList();
-  }
-
-  /** Rewords a cluster-wide finding for this partition. */
-  private List<Reason> reasons(Finding finding) {
-    return switch (finding.check()) {
-      case NODE_DOWN -> List.of(silence());
-      case PARTITIONS_LEADERLESS -> voting < majority ? List.of() : List.of(election());
-      case UNDER_REPLICATED -> rebuilding();
-      default -> List.of(Reason.of(finding));
-    };
-  }
-
-  private Reason silence() {
-    List<NodeDescription> silent = silentNodes();
-    String because =
-        silent.size()
-            + " of its "
-            + Text.count(replicas.size(), "replica")
-            + (silent.size() == 1 ? " does not answer: " : " do not answer: ")
-            + silent.stream().map(PartitionDiagnoser::nodeText).collect(Collectors.joining(", "));
-    long needed = majority - voting;
-    if (needed <= 0) {
-      return Reason.of(
-          Check.NODE_DOWN,
-          because
-              + (voting == majority
-                  ? "; if one more fails, nothing can be written"
-                  : "; more than a majority answers"));
-    }
-    String which =
-        silent.stream().map(node -> "node " + node.nodeId()).collect(Collectors.joining(" or "));
-    return Reason.of(
-        Check.PARTITIONS_LEADERLESS,
-        because + "; a leader needs " + majority + " of " + replicas.size() + " that answer",
-        "bring back "
-            + (needed < silent.size() && needed > 1 ? needed + " of " : "")
-            + (needed == silent.size() ? which.replace(" or ", " and ") : which)
-            + ": "
-            + Check.NODE_DOWN.remedy());
-  }
-
-  private static String nodeText(NodeDescription node) {
-    Duration silent = node.unreachableFor();
-    return "node "
-        + node.nodeId()
-        + " at "
-        + DisplayFormat.address(node.host(), node.port())
-        + (silent == null ? "" : " for " + DisplayFormat.span(silent));
-  }
-
-  private Reason election() {
-    return Reason.of(
-        Check.PARTITIONS_LEADERLESS,
-        answering() + ", enough to elect a leader, which takes seconds",
-        "wait, and check again; if it persists, see the logs of nodes "
-            + replicas.stream()
-                .map(each -> String.valueOf(each.nodeId()))
-                .collect(Collectors.joining(", ")));
-  }
-
-  /** Replicas that are missing although their nodes are up. */
-  private List<Reason> rebuilding() {
-    Set<Integer> silent =
-        silentNodes().stream().map(NodeDescription::nodeId).collect(Collectors.toSet());
-    List<Reason> reasons = new ArrayList<>();
-    for (ReplicaDescription replica : replicas) {
-      if (replica.role() == Role.JOINING) {
-        reasons.add(
-            Reason.of(
-                Check.UNDER_REPLICATED,
-                "node " + replica.nodeId() + " rebuilds its replica, and has no vote meanwhile",
-                "wait; to see the progress: flotilla cluster describe --watch"));
-      } else if (replica.role() == Role.UNKNOWN && !silent.contains(replica.nodeId())) {
-        reasons.add(
-            Reason.of(
-                Check.UNDER_REPLICATED,
-                "node " + replica.nodeId() + " answers, but has not opened its replica",
-                "wait while it starts; if it persists, its log says why"));
-      }
-    }
-    return reasons;
-  }
-
-  private List<NodeDescription> silentNodes() {
-    return cluster.nodes().stream().filter(node -> node.state() == State.UNREACHABLE).toList();
-  }
-
-  private List<NodeDescription> full() {
-    return cluster.nodes().stream().filter(node -> node.diskState() == DiskState.FULL).toList();
   }
 
   private ReplicaRow row(int node) {

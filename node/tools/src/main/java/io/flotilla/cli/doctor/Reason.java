@@ -17,11 +17,7 @@ record Reason(String cause, String because, String hint, String runbook) {
   }
 
   static Reason of(Check check, String because) {
-    return of(check, because, check.remedy());
-  }
-
-  static Reason of(Check check, String because, String hint) {
-    return new Reason(check.label(), because, hint, check.runbook());
+    return new Reason(check.label(), because, check.remedy(), check.runbook());
   }
 
   /** Formats four parts: the problem, the server that was asked, the cause, and the fix. */

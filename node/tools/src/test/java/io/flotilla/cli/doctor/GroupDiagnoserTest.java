@@ -186,7 +186,7 @@ final class GroupDiagnoserTest {
   void aSilentLeaderAndDeletedEventsAreReported() {
     Reason unknown = only(diagnose(null, group(List.of(OWNER), at(null, "m1", 1))));
     assertThat(unknown.because()).contains("no leader");
-    assertThat(unknown.hint()).isEqualTo("flotilla explain partition orders-4");
+    assertThat(unknown.hint()).isEqualTo("flotilla doctor --partition orders-4");
     GroupDescription trimmed = group(List.of(OWNER), at(progress(50, 90, 40, 20, null), "m1", 20));
     Reason deleted = only(diagnose(trimmed, trimmed));
     assertThat(deleted.because()).contains("10 was the next offset, 50 is the first retained one");

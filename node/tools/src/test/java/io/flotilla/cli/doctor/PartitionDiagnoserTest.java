@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -58,7 +59,7 @@ final class PartitionDiagnoserTest {
     return new ReplicaDescription("orders", 2, node, role, 7, 0, 90, lag, 90, 0);
   }
 
-  private PartitionCase diagnose() {
+  private Diagnosis diagnose() {
     ClusterDescription cluster =
         new ClusterDescription(
             "c",
@@ -81,24 +82,36 @@ final class PartitionDiagnoserTest {
             0);
     PartitionDescription partition =
         new PartitionDescription(2, 5, List.of(1, 2, 3), new Leader(1, "h", 9001, 7), null);
-    return new PartitionDiagnoser(ORDERS, partition, cluster).diagnose(ORDERS);
+    return new PartitionDiagnoser(ORDERS, partition, cluster).diagnose();
   }
 
   private static void noRole(List<ReplicaDescription> replicas, int node) {
     replicas.set(node - 1, replica(node, Role.UNKNOWN, 0));
   }
 
+  private Diagnosis.PartitionRow partition() {
+    return Objects.requireNonNull(diagnose().partition());
+  }
+
+  private List<String> failedChecks() {
+    return diagnose().checks().stream()
+        .filter(row -> !row.result().equals("ok"))
+        .map(Diagnosis.Row::check)
+        .toList();
+  }
+
+  private String text() {
+    return String.join("\n", diagnose().text(false));
+  }
+
   @Test
   void aHealthyPartitionIsReportedAsHealthy() {
-    PartitionCase well = diagnose();
-    assertThat(well.result()).isEqualTo("ok");
-    assertThat(well.message())
-        .isEqualTo("orders-2 is well: node 1 leads it in term 7, and all 3 replicas answer");
-    assertThat(well.reasons()).isEmpty();
-    assertThat(well.writable()).isTrue();
-    assertThat(well.leader()).isEqualTo(1);
-    assertThat(String.join("\n", well.text(false)))
-        .contains("asked   node 1", "h:9003", "follower");
+    assertThat(diagnose().result()).isEqualTo("ok");
+    assertThat(partition().writable()).isTrue();
+    assertThat(partition().leader()).isEqualTo(1);
+    assertThat(text())
+        .contains("h:9003", "follower")
+        .endsWith("can be written to: node 1 leads it in term 7, and all 3 replicas answer");
   }
 
   @Test
@@ -112,22 +125,12 @@ final class PartitionDiagnoserTest {
   void aMinorityThatIsSilentDoesNotKeepItFromBeingWritten() {
     nodes.set(2, silent(3, Duration.ofSeconds(41)));
     noRole(replicas, 3);
-    PartitionCase found = diagnose();
-    assertThat(found.result()).isEqualTo("warn");
-    assertThat(found.writable()).isTrue();
-    assertThat(found.message()).contains("can be written to", "2 of its 3 replicas answer");
-    assertThat(found.reasons())
-        .singleElement()
-        .satisfies(
-            reason -> {
-              assertThat(reason.because())
-                  .isEqualTo(
-                      "1 of its 3 replicas does not answer: node 3 at h:9003 for 41 s;"
-                          + " if one more fails, nothing can be written");
-              assertThat(reason.hint()).contains("start it on the same folder");
-            });
-    assertThat(found.replicas().get(2).silentMs()).isEqualTo(41_000);
-    assertThat(found.replicas().get(2).end()).isNull();
+
+    assertThat(partition().writable()).isTrue();
+    assertThat(failedChecks()).containsExactly("NodeDown", "UnderReplicated");
+    assertThat(text()).contains("2 of its 3 replicas answer", "start it on the same folder");
+    assertThat(partition().replicas().get(2).silentMs()).isEqualTo(41_000);
+    assertThat(partition().replicas().get(2).end()).isNull();
   }
 
   @Test
@@ -136,70 +139,59 @@ final class PartitionDiagnoserTest {
     nodes.set(2, silent(3, null));
     noRole(replicas, 2);
     noRole(replicas, 3);
-    replicas.set(0, replica(1, Role.CANDIDATE, 0));
-    PartitionCase found = diagnose();
-    assertThat(found.result()).isEqualTo("fail");
-    assertThat(found.writable()).isFalse();
-    assertThat(found.leader()).isNull();
-    assertThat(found.message()).isEqualTo("orders-2 has no leader: nothing can be written to it");
-    assertThat(found.reasons()).hasSize(1);
-    assertThat(found.reasons().get(0).because())
-        .isEqualTo(
-            "2 of its 3 replicas do not answer: node 2 at h:9002 for 3 min, node 3 at h:9003;"
-                + " a leader needs 2 of 3 that answer");
-    assertThat(found.reasons().get(0).hint()).startsWith("bring back node 2 or node 3: start it");
+    assertThat(partition().writable()).as("the leader has not noticed yet").isFalse();
 
-    replicas.set(0, replica(1, Role.LEADER, 0));
-    assertThat(diagnose().writable()).as("it does not know yet").isFalse();
-    assertThat(diagnose().message())
-        .contains("cannot be written to", "1 of its 3 replicas answers");
+    replicas.set(0, replica(1, Role.CANDIDATE, 0));
+    assertThat(partition().leader()).isNull();
+    assertThat(text())
+        .contains("node 2 at h:9002", "node 3 at h:9003", "bring back a node")
+        .endsWith("cannot be written to: 1 of its 3 replicas answers, but a leader needs 2");
+  }
+
+  @Test
+  void aPartitionThatIsNotWritableFailsEvenIfAllNodesAnswer() {
+    noRole(replicas, 2);
+    noRole(replicas, 3);
+    assertThat(diagnose().result()).isEqualTo("fail");
   }
 
   @Test
   void anElectionTakesAMoment() {
     replicas.set(0, replica(1, Role.FOLLOWER, 0));
-    PartitionCase found = diagnose();
-    assertThat(found.result()).isEqualTo("fail");
-    assertThat(found.reasons())
-        .singleElement()
-        .satisfies(reason -> assertThat(reason.because()).contains("enough to elect a leader"));
+    assertThat(failedChecks()).containsExactly("PartitionsLeaderless");
+    assertThat(partition().message()).contains("enough to elect one");
   }
 
   @Test
-  void aFullDiskStopsWritingAndNothingElse() {
+  void aFullDiskStopsWritingAndANearlyFullOneWarns() {
     nodes.set(1, up(2, 3));
-    PartitionCase found = diagnose();
-    assertThat(found.writable()).isFalse();
-    assertThat(found.message()).contains("only read", "a disk is full");
-    assertThat(found.reasons().get(0).because()).contains("node 2 has 3 B free");
+    assertThat(partition().writable()).isFalse();
+    assertThat(text()).contains("only read: a disk is full", "node 2 has 3 B free");
+
     nodes.set(1, up(2, 8));
-    assertThat(diagnose().result()).as("that it fills is the doctor's to tell").isEqualTo("ok");
+    assertThat(diagnose().result()).isEqualTo("warn");
   }
 
   @Test
   void unhealthyReplicasAreReported() {
     replicas.set(1, replica(2, Role.DAMAGED, 20_000));
     replicas.set(2, replica(3, Role.JOINING, 0));
-    PartitionCase found = diagnose();
-    assertThat(found.result()).isEqualTo("warn");
-    assertThat(found.reasons())
-        .extracting(Reason::cause)
+    assertThat(partition().writable()).isTrue();
+    assertThat(failedChecks())
         .containsExactly("ReplicaDamaged", "UnderReplicated", "FollowersBehind");
-    noRole(replicas, 3);
-    assertThat(diagnose().reasons())
-        .anySatisfy(reason -> assertThat(reason.because()).contains("has not opened its replica"));
   }
 
   @Test
   void withoutReplicaDataTheDiagnosisUsesNodeStates() {
     replicas.clear();
-    PartitionCase found = diagnose();
-    assertThat(found.result()).isEqualTo("ok");
-    assertThat(found.where()).contains("their offsets are unknown");
-    assertThat(found.replicas()).allMatch(row -> row.end() == null && row.lagEvents() == null);
+    assertThat(diagnose().result()).isEqualTo("ok");
+    assertThat(partition().message()).contains("its offsets are unknown");
+    assertThat(partition().replicas())
+        .allMatch(row -> row.end() == null && row.lagEvents() == null);
+
     nodes.set(1, silent(2, null));
     nodes.set(2, silent(3, null));
-    assertThat(diagnose().writable()).isFalse();
+    assertThat(partition().writable()).isFalse();
   }
 
   @Test
@@ -208,10 +200,8 @@ final class PartitionDiagnoserTest {
     running.add("partition users-1 in Raft group 6: replicas move from nodes [1] to [4]");
     running.add("partition a-0 and 1 more in Raft group 5: replicas move from nodes [3] to [4]");
     assertThat(diagnose().result()).isEqualTo("ok");
-    assertThat(diagnose().message()).endsWith("answer; replicas move from nodes [3] to [4]");
+    assertThat(partition().message()).endsWith("answer; replicas move from nodes [3] to [4]");
     stuck.add("partition a-0 and 1 more in Raft group 5: node 4 does not answer");
-    assertThat(diagnose().reasons())
-        .extracting(Reason::because)
-        .containsExactly("node 4 does not answer");
+    assertThat(text()).contains("found  node 4 does not answer").doesNotContain("lacks a replica");
   }
 }

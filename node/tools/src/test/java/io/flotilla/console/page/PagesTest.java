@@ -127,7 +127,7 @@ class PagesTest {
           .startsWith("**Do**: start it again")
           .doesNotContain(".md");
       assertThat(row(page, "PartitionsLeaderless").command())
-          .containsExactly("flotilla", "explain", "partition", Seen.topic(0) + "-1");
+          .containsExactly("flotilla", "doctor", "--partition", Seen.topic(0) + "-1");
       assertThat(row(page, "GroupLagging").command()).startsWith("flotilla", "explain", "group");
       assertThat(row(page, "VersionMix").what()).containsExactly("all nodes run 1");
       DoctorPage.Row well = row(page, "Connection");

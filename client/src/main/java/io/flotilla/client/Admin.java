@@ -1,5 +1,6 @@
 package io.flotilla.client;
 
+import io.flotilla.proto.v1.TrimPartitionResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -68,7 +69,8 @@ public interface Admin {
    *
    * @param skipBackup as in {@link TopicChange}
    */
-  PartitionTrim trimPartition(String topic, int partition, long beforeOffset, boolean skipBackup);
+  TrimPartitionResponse trimPartition(
+      String topic, int partition, long beforeOffset, boolean skipBackup);
 
   /**
    * Permanently makes a node's replica the preferred leader of a partition. Leadership is

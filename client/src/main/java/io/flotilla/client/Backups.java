@@ -1,7 +1,16 @@
 package io.flotilla.client;
 
+import io.flotilla.proto.v1.AcceptBackupResponse;
+import io.flotilla.proto.v1.Backup;
+import io.flotilla.proto.v1.BackupPoint;
+import io.flotilla.proto.v1.BackupSource;
+import io.flotilla.proto.v1.ListBackupsResponse;
+import io.flotilla.proto.v1.Restore;
+import io.flotilla.proto.v1.RestoreClusterRequest;
+import io.flotilla.proto.v1.RestoreTopicRequest;
+import io.flotilla.proto.v1.StartBackupResponse;
+import io.flotilla.proto.v1.VerifyBackupResponse;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -11,34 +20,11 @@ import org.jspecify.annotations.Nullable;
  * administrator, except that {@link #describe} and {@link #listRestores} need the right to describe
  * the cluster. Calls with a parameter {@code within} may take long, and block for that time instead
  * of the request timeout. Calls that use the bucket can fail with BUCKET_UNAVAILABLE. Thread-safe.
+ *
+ * <p>The messages are those of the protocol. Their times are in milliseconds since 1970, and 0
+ * means that there is none.
  */
 public interface Backups {
-
-  /**
-   * A backup that has started.
-   *
-   * @param warnings such as that the folder is on a node's own disk
-   */
-  record Started(BackupStatus status, List<String> warnings) {
-    public Started {
-      warnings = List.copyOf(warnings);
-    }
-  }
-
-  /**
-   * The points that another copy of this cluster has written to its folder.
-   *
-   * @param count 0 if there is nothing to accept
-   * @param newest null if there is none
-   * @param topics topics of the newest one that this cluster does not have; at most 100
-   * @param keptUntil how long these points are kept once they are accepted
-   */
-  record ForeignPoints(
-      long count, @Nullable BackupPoint newest, List<String> topics, @Nullable Instant keptUntil) {
-    public ForeignPoints {
-      topics = List.copyOf(topics);
-    }
-  }
 
   /**
    * Starts the backup, or changes its settings. Returns before anything is restorable. Safe to
@@ -50,13 +36,13 @@ public interface Backups {
    *     shorter time takes effect after the nodes' setting {@code backup.keep-delay}
    * @param interval the time between two points, 100 ms to 1 h; null: unchanged, or 10 s
    */
-  Started start(String url, @Nullable Duration keep, @Nullable Duration interval);
+  StartBackupResponse start(String url, @Nullable Duration keep, @Nullable Duration interval);
 
   /** Stops the backup. Needs no bucket, and deletes no object. Safe to repeat. */
-  BackupStatus stop();
+  Backup stop();
 
   /** Says up to when a restore is possible, and what is behind. Does not use the bucket. */
-  BackupStatus describe();
+  Backup describe();
 
   /**
    * Returns when all that was acknowledged before the call is restorable. Fails with NO_BACKUP, or
@@ -71,7 +57,7 @@ public interface Backups {
    * @param url empty: that of this cluster's backup
    * @param prefix only topics whose names begin with it
    */
-  BackupList list(String url, String prefix);
+  ListBackupsResponse list(String url, String prefix);
 
   /**
    * Reads and checks all that a restore of the cluster would read. Restarts if the server that runs
@@ -79,8 +65,8 @@ public interface Backups {
    *
    * @param progress gets the state so far, in the caller's thread
    */
-  BackupVerification verify(
-      BackupSource source, Duration within, Consumer<BackupVerification> progress);
+  VerifyBackupResponse verify(
+      BackupSource source, Duration within, Consumer<VerifyBackupResponse> progress);
 
   /**
    * Lets old objects be deleted again, after another copy of this cluster has written to its
@@ -88,7 +74,7 @@ public interface Backups {
    *
    * @param dryRun report only, change nothing
    */
-  ForeignPoints accept(boolean dryRun);
+  AcceptBackupResponse accept(boolean dryRun);
 
   /**
    * Frees disk space while the bucket is down. Evicts a topic's uploaded events as far as its
@@ -104,13 +90,13 @@ public interface Backups {
    * Never overwrites a topic. The new topic rejects calls with RESTORING until it is complete; its
    * retention is then paused. Safe to repeat while the restore runs.
    */
-  Restore restoreTopic(TopicRestore wanted, Duration within);
+  Restore restoreTopic(RestoreTopicRequest request, Duration within);
 
   /**
    * Begins to restore all topics, committed offsets, users and rules of another cluster. This
    * cluster must have no topics. Safe to repeat while the restore runs.
    */
-  Restore restoreCluster(ClusterRestore wanted, Duration within);
+  Restore restoreCluster(RestoreClusterRequest request, Duration within);
 
   /**
    * Lists the restores in progress, and the last ten that have ended, oldest first. {@link

@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /**
  * A set of replica moves with one cause: a drain, a node replacement, a change of a replication
- * factor, or balancing. A node that catches up and a {@link Restore} are operations, too.
+ * factor, or balancing. A node that catches up and a restore are operations, too.
  *
  * @param id {@code drain-NODE}, {@code replace-NODE}, {@code catch-up-NODE}, {@code
  *     replicas-TOPIC}, {@code balance} or {@code restore-NUMBER}
@@ -25,6 +25,9 @@ public record ClusterOperation(
     boolean waiting,
     String obstacle,
     Duration timeLeft) {
+  /** The beginning of each restore's id. */
+  public static final String RESTORE_PREFIX = "restore-";
+
   /** An operation whose time left is not known. */
   public ClusterOperation(
       String id, String goal, int raftGroups, long replicaBytes, boolean waiting, String obstacle) {
@@ -33,7 +36,7 @@ public record ClusterOperation(
 
   /** Whether it is a restore. {@link Backups#listRestores} has its details. */
   public boolean isRestore() {
-    return id.startsWith(Restore.ID_PREFIX);
+    return id.startsWith(RESTORE_PREFIX);
   }
 
   /** Whether nothing is left to move. */

@@ -1,5 +1,6 @@
 package io.flotilla.client;
 
+import io.flotilla.proto.v1.WorkCounts;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *     with these counts to find the older events of a key
  * @param storedBytes the sum of its partitions' sizes; null if sizes were not requested, or if one
  *     is not known
- * @param restore the id of the {@link Restore} that fills it; empty: it is open
+ * @param restore the id of the restore that fills it; empty: it is open
  * @param scheduledEvents how many scheduled events wait; 0 if sizes were not requested
  */
 public record TopicDescription(

@@ -1,5 +1,7 @@
 package io.flotilla.client;
 
+import io.flotilla.proto.v1.FailingEvent;
+import io.flotilla.proto.v1.FailingSelection;
 import java.util.List;
 
 /**

@@ -3,9 +3,8 @@
  * it returns are thread-safe unless their own comment says otherwise.
  *
  * <p><b>Compatibility.</b> A program keeps working with later versions if it uses only this
- * package, {@code metrics}, {@code tracing}, and three enums of the protocol: {@code ErrorReason},
- * {@code Operation} and {@code Resource}. Other packages in the client's jars may change at any
- * time. Later versions may add:
+ * package, {@code metrics}, {@code tracing}, and the messages and enums of the protocol that they
+ * name. Other packages in the client's jars may change at any time. Later versions may add:
  *
  * <ul>
  *   <li>components to a record. Its earlier constructors stay, but record patterns stop compiling.

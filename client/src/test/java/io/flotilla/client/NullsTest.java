@@ -3,6 +3,9 @@ package io.flotilla.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.toy.ToyCluster;
+import io.flotilla.proto.v1.BackupSource;
+import io.flotilla.proto.v1.RestoreClusterRequest;
+import io.flotilla.proto.v1.RestoreTopicRequest;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Executable;
 import java.lang.reflect.InvocationTargetException;
@@ -44,9 +47,9 @@ class NullsTest {
           TopicSettings.NONE,
           NewTopic.of("t", 1),
           TopicChange.of("t", TopicSettings.NONE),
-          BackupSource.OWN,
-          TopicRestore.of("t"),
-          ClusterRestore.of(BackupSource.OWN),
+          BackupSource.getDefaultInstance(),
+          RestoreTopicRequest.getDefaultInstance(),
+          RestoreClusterRequest.getDefaultInstance(),
           ProducerOptions.defaults(),
           WorkOptions.of("g", "t"),
           new WorkListener() {},
@@ -81,9 +84,6 @@ class NullsTest {
               ReadPositions.class,
               NewTopic.class,
               TopicChange.class,
-              BackupSource.class,
-              TopicRestore.class,
-              ClusterRestore.class,
               TopicPartition.class,
               ProducerOptions.class,
               SubscribeOptions.class,

@@ -21,7 +21,7 @@ class PublicApiTest {
   private static final Pattern TYPE = Pattern.compile("\\b([a-z]\\w*\\.)+[A-Z]\\w*");
 
   @Test
-  void signaturesUseOnlyTheJdkThisPackageAndThreeEnums() throws Exception {
+  void signaturesUseOnlyTheJdkThisPackageAndThePublicProtocol() throws Exception {
     List<String> signatures = new ArrayList<>();
     try (Stream<Path> files = Files.list(Path.of("target/classes/io/flotilla/client"))) {
       for (Path file : files.filter(each -> each.toString().endsWith(".class")).toList()) {
@@ -39,9 +39,7 @@ class PublicApiTest {
     }
     assertThat(TYPE.matcher(String.join(" ", signatures)).results().map(MatchResult::group))
         .filteredOn(type -> !type.matches("javax?\\..*|io\\.flotilla\\.client\\.\\w+"))
-        .containsOnly(
-            "io.flotilla.proto.types.v1.ErrorReason",
-            "io.flotilla.proto.types.v1.Operation",
-            "io.flotilla.proto.types.v1.Resource");
+        .isNotEmpty()
+        .allMatch(type -> type.matches("io\\.flotilla\\.proto\\.(types\\.)?v1\\.\\w+"));
   }
 }

@@ -49,7 +49,7 @@ final class ExampleEvents {
           () ->
               !admin.listGroups("mailer").isEmpty()
                   && admin.workGroups().listFailing("mailer", "", 1).stream()
-                      .anyMatch(one -> one.partition().partition() == 0 && one.offset() == 0));
+                      .anyMatch(one -> one.getPartition() == 0 && one.getOffset() == 0));
     }
   }
 }

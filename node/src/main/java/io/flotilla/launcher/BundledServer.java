@@ -1,10 +1,6 @@
 package io.flotilla.launcher;
 
 import io.flotilla.cli.local.Server;
-import io.flotilla.client.BackupList;
-import io.flotilla.client.BackupSource;
-import io.flotilla.client.BackupVerification;
-import io.flotilla.client.internal.admin.BackupWire;
 import io.flotilla.node.ConfigCheck;
 import io.flotilla.node.FolderTools;
 import io.flotilla.node.broker.backup.OfflineBackups;
@@ -12,7 +8,10 @@ import io.flotilla.node.config.ConfigException;
 import io.flotilla.node.config.ConfigLoader;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.StoredBatch;
+import io.flotilla.proto.v1.BackupSource;
 import io.flotilla.proto.v1.ListBackupsRequest;
+import io.flotilla.proto.v1.ListBackupsResponse;
+import io.flotilla.proto.v1.VerifyBackupResponse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -77,23 +76,21 @@ public final class BundledServer implements Server {
   }
 
   @Override
-  public BackupList listBackups(Map<String, String> environment, String url, String prefix) {
+  public ListBackupsResponse listBackups(
+      Map<String, String> environment, String url, String prefix) {
     try (var backups = new OfflineBackups(ConfigLoader.readBackup(environment))) {
-      return BackupWire.list(
-          backups.list(ListBackupsRequest.newBuilder().setUrl(url).setPrefix(prefix).build()));
+      return backups.list(ListBackupsRequest.newBuilder().setUrl(url).setPrefix(prefix).build());
     } catch (FlotillaException | ConfigException e) {
       throw new IllegalStateException(e.getMessage(), e);
     }
   }
 
   @Override
-  public BackupVerification verifyBackup(
-      Map<String, String> environment, BackupSource source, Consumer<BackupVerification> progress)
+  public VerifyBackupResponse verifyBackup(
+      Map<String, String> environment, BackupSource source, Consumer<VerifyBackupResponse> progress)
       throws InterruptedException {
     try (var backups = new OfflineBackups(ConfigLoader.readBackup(environment))) {
-      return BackupWire.verification(
-          backups.verify(
-              BackupWire.source(source), sofar -> progress.accept(BackupWire.verification(sofar))));
+      return backups.verify(source, progress);
     } catch (FlotillaException | ConfigException e) {
       throw new IllegalStateException(e.getMessage(), e);
     }

@@ -109,6 +109,8 @@ final class ClientRules {
               resideInAnyPackage(
                   "io.flotilla.doctor",
                   "io.flotilla.client",
+                  "io.flotilla.proto.v1",
+                  "com.google.protobuf",
                   "io.flotilla.text",
                   "java.lang..",
                   "java.time",

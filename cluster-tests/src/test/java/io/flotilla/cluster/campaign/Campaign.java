@@ -1,6 +1,5 @@
 package io.flotilla.cluster.campaign;
 
-import io.flotilla.client.BackupPoint;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.cluster.check.Checker;
 import io.flotilla.cluster.check.History;
@@ -15,6 +14,7 @@ import io.flotilla.cluster.workload.JobLoad;
 import io.flotilla.cluster.workload.OldTopics;
 import io.flotilla.cluster.workload.Target;
 import io.flotilla.cluster.workload.TieredLoad;
+import io.flotilla.proto.v1.BackupPoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -3,10 +3,6 @@ package io.flotilla.cluster.campaign;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.Admin;
-import io.flotilla.client.BackupPoint;
-import io.flotilla.client.BackupSource;
-import io.flotilla.client.BackupStatus;
-import io.flotilla.client.BackupVerification;
 import io.flotilla.client.Backups;
 import io.flotilla.client.CommittedOffset;
 import io.flotilla.client.FlotillaClient;
@@ -20,8 +16,11 @@ import io.flotilla.cluster.harness.Restoring;
 import io.flotilla.cluster.harness.TestBucket;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.ReplicaDump;
+import io.flotilla.proto.v1.Backup;
+import io.flotilla.proto.v1.BackupPoint;
+import io.flotilla.proto.v1.BackupSource;
+import io.flotilla.proto.v1.VerifyBackupResponse;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -72,25 +71,23 @@ record CampaignBackup(TestCluster cluster, TestBucket bucket, Duration keep, Dur
       BackupPoint last = backups.backUpNow(Campaign.SOON);
       long points = number(last) - number(first) - 1;
       assertThat(points).as("points during the run").isGreaterThanOrEqualTo(POINTS_MIN);
-      BackupVerification read = backups.verify(BackupSource.OWN, Campaign.SOON, progress -> {});
-      assertThat(read.problems()).as("what the backup lacks").isEmpty();
-      assertThat(read.events()).as("events in the backup").isGreaterThanOrEqualTo(acknowledged);
+      VerifyBackupResponse read =
+          backups.verify(BackupSource.getDefaultInstance(), Campaign.SOON, progress -> {});
+      assertThat(read.getProblemsList()).as("what the backup lacks").isEmpty();
+      assertThat(read.getEvents()).as("events in the backup").isGreaterThanOrEqualTo(acknowledged);
       Await.until(
           "the collector has run",
           Campaign.SOON,
-          () -> {
-            Instant collected = backups.describe().collected();
-            return collected != null && collected.isAfter(first.ended());
-          });
-      BackupStatus status = backups.describe();
-      assertThat(status.foreignPoint()).as("a foreign point").isEmpty();
-      assertThat(status.lostObjects()).as("lost objects").isEmpty();
+          () -> backups.describe().getCollectedUnixMs() > first.getEndedUnixMs());
+      Backup status = backups.describe();
+      assertThat(status.getForeignPoint()).as("a foreign point").isEmpty();
+      assertThat(status.getLostObjectsList()).as("lost objects").isEmpty();
       System.out.printf("  the backup has begun %d points, and lacks nothing%n", points);
     }
   }
 
   private static long number(BackupPoint point) {
-    return Long.parseLong(point.name().substring(0, point.name().indexOf('-')));
+    return Long.parseLong(point.getName().substring(0, point.getName().indexOf('-')));
   }
 
   /**

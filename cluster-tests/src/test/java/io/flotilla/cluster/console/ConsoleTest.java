@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.flotilla.client.Event;
-import io.flotilla.client.FailingEvent;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.Producer;
 import io.flotilla.client.WorkOptions;
@@ -18,6 +17,7 @@ import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.harness.Tools;
 import io.flotilla.cluster.workload.Seeds;
+import io.flotilla.proto.v1.FailingState;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -209,7 +209,7 @@ class ConsoleTest {
 
   private static long parked(FlotillaClient client) {
     return client.admin().workGroups().listFailing("mailer", "jobs", 10).stream()
-        .filter(event -> event.state() == FailingEvent.State.PARKED)
+        .filter(event -> event.getState() == FailingState.FAILING_STATE_PARKED)
         .count();
   }
 

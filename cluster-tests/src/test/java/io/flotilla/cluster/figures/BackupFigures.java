@@ -15,7 +15,6 @@ import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
-import io.flotilla.client.Restore;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.BucketAgent.Fault;
 import io.flotilla.cluster.harness.NodeProcess;
@@ -24,6 +23,7 @@ import io.flotilla.cluster.harness.TestBucket;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.FullLoad;
 import io.flotilla.node.bucket.FaultyBucket.Kind;
+import io.flotilla.proto.v1.Restore;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -33,7 +33,6 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -159,7 +158,7 @@ final class BackupFigures {
       double seconds = seconds(() -> last(WINDOW));
       rate = (load.bytes() - before) / seconds / MB;
       // A backup that does not keep up would look cheap.
-      Duration lag = mode == Mode.FOLDER ? bench.backups().describe().lag() : null;
+      Duration lag = mode == Mode.FOLDER ? Duration.between(restorableTo(), Instant.now()) : null;
       say(
           "  " + mode,
           "%.1f MB/s%s",
@@ -216,10 +215,14 @@ final class BackupFigures {
     say(what, "largest live heap %d MiB, resident %d MiB, of %d samples", heap, resident, samples);
   }
 
+  private Instant restorableTo() {
+    return Instant.ofEpochMilli(bench.backups().describe().getRestorableToUnixMs());
+  }
+
   private void lag() {
     bench.cluster().createTopic("steady", PARTITIONS);
     bench.start();
-    sayLag("acknowledged to restorable", () -> bench.backups().describe().restorableTo());
+    sayLag("acknowledged to restorable", this::restorableTo);
   }
 
   private void standby() {
@@ -230,7 +233,9 @@ final class BackupFigures {
         Producer producer = client.producer()) {
       Restoring restoring = new Restoring(client.admin().backups(), PATIENCE);
       Restore following = restoring.follow(bench.bucket().url());
-      sayLag("acknowledged to standby", () -> restoring.now(following).reached());
+      sayLag(
+          "acknowledged to standby",
+          () -> Instant.ofEpochMilli(restoring.now(following).getReachedUnixMs()));
       double promoted = seconds(() -> client.admin().backups().promote(false, PATIENCE));
       double written = seconds(() -> producer.publish("steady", Event.of("first")).join());
       say("promote", "%.1f s, and %.1f s to the first publish", promoted, written);
@@ -330,11 +335,11 @@ final class BackupFigures {
   }
 
   private void awaitCollector() {
-    Instant before = bench.backups().describe().collected();
+    long before = bench.backups().describe().getCollectedUnixMs();
     Await.until(
         "old objects are deleted",
         PATIENCE,
-        () -> !Objects.equals(bench.backups().describe().collected(), before));
+        () -> bench.backups().describe().getCollectedUnixMs() != before);
   }
 
   private void restoreTopics() {

@@ -1,12 +1,15 @@
 package io.flotilla.cluster.harness;
 
+import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_DONE;
+import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_FOLLOWING;
+import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_RUNNING;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.client.BackupSource;
 import io.flotilla.client.Backups;
-import io.flotilla.client.ClusterRestore;
-import io.flotilla.client.Restore;
-import io.flotilla.client.TopicRestore;
+import io.flotilla.proto.v1.BackupSource;
+import io.flotilla.proto.v1.Restore;
+import io.flotilla.proto.v1.RestoreClusterRequest;
+import io.flotilla.proto.v1.RestoreTopicRequest;
 import java.time.Duration;
 import java.util.stream.Stream;
 
@@ -14,39 +17,45 @@ import java.util.stream.Stream;
 public record Restoring(Backups backups, Duration atMost) {
 
   public Restore cluster(String url) {
-    return await(backups.restoreCluster(ClusterRestore.of(BackupSource.of(url)), atMost));
+    return await(backups.restoreCluster(from(url).build(), atMost));
   }
 
   /** Returns when the standby has imported its first point. */
   public Restore follow(String url) {
-    ClusterRestore standby = ClusterRestore.of(BackupSource.of(url)).withFollow(true);
-    return await(backups.restoreCluster(standby, atMost));
+
+    return await(backups.restoreCluster(from(url).setFollow(true).build(), atMost));
   }
 
   /** From the cluster's own backup. */
   public Restore topic(String topic, String as) {
-    return await(backups.restoreTopic(TopicRestore.of(topic).withNewName(as), atMost));
+    return await(
+        backups.restoreTopic(
+            RestoreTopicRequest.newBuilder().setTopic(topic).setNewName(as).build(), atMost));
   }
 
   /** The present state of a restore. */
   public Restore now(Restore begun) {
     return backups.listRestores().stream()
-        .filter(one -> one.id().equals(begun.id()))
+        .filter(one -> one.getId().equals(begun.getId()))
         .findAny()
         .orElseThrow();
   }
 
+  private static RestoreClusterRequest.Builder from(String url) {
+    return RestoreClusterRequest.newBuilder().setSource(BackupSource.newBuilder().setUrl(url));
+  }
+
   private Restore await(Restore begun) {
     Await.untilNone(
-        begun.id() + " ends",
+        begun.getId() + " ends",
         atMost,
         () ->
             Stream.of(now(begun))
-                .filter(one -> one.state() == Restore.State.RUNNING)
+                .filter(one -> one.getState() == RESTORE_STATE_RUNNING)
                 .map(Restore::toString)
                 .toList());
     Restore ended = now(begun);
-    assertThat(ended.state()).as("%s", ended).isIn(Restore.State.DONE, Restore.State.FOLLOWING);
+    assertThat(ended.getState()).as("%s", ended).isIn(RESTORE_STATE_DONE, RESTORE_STATE_FOLLOWING);
     return ended;
   }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.nodes.admin;
 
+import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_FOLLOWING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -7,10 +8,10 @@ import io.flotilla.cli.Main;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.client.Admin;
 import io.flotilla.client.FlotillaClient;
-import io.flotilla.client.Restore;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.nodes.fixture.LocalCluster;
+import io.flotilla.proto.v1.Restore;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -74,7 +75,7 @@ class BackupCommandsTest {
     try (FlotillaClient client = FlotillaClient.connect(cluster.servers().get(0))) {
       Admin admin = client.admin();
       for (Restore one : admin.backups().listRestores()) {
-        if (one.state() == Restore.State.FOLLOWING) {
+        if (one.getState() == RESTORE_STATE_FOLLOWING) {
           admin.backups().promote(true, Duration.ofSeconds(10));
         }
       }
@@ -125,6 +126,14 @@ class BackupCommandsTest {
 
     assertThat(run(1, "topic restore unknown orders"))
         .contains("topic unknown: ", "topic orders: ");
+  }
+
+  @Test
+  void scriptsGetTheMessagesAsJson() {
+    assertThat(run(0, "backup now -o ndjson")).contains("\"whole\":true");
+    assertThat(run(0, "backup status -o ndjson")).contains("\"restorable_to_time\":\"2");
+    assertThat(run(0, "backup list -o ndjson")).contains("\"name\":\"orders\"");
+    assertThat(run(0, "topic restore orders --as copy -o ndjson")).contains("\"state\":\"done\"");
   }
 
   @Test

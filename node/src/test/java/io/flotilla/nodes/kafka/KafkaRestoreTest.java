@@ -1,26 +1,28 @@
 package io.flotilla.nodes.kafka;
 
+import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_DONE;
+import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_FOLLOWING;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.client.AccessRule;
-import io.flotilla.client.BackupSource;
-import io.flotilla.client.ClusterRestore;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Quota;
-import io.flotilla.client.Restore;
 import io.flotilla.node.bucket.FaultyBucket;
 import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.nodes.kafka.SecuredKafka.User;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
+import io.flotilla.proto.v1.BackupSource;
+import io.flotilla.proto.v1.Restore;
+import io.flotilla.proto.v1.RestoreClusterRequest;
+import io.flotilla.proto.v1.RestoreState;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +38,6 @@ import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.awaitility.core.ConditionFactory;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -52,13 +53,15 @@ class KafkaRestoreTest {
   private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
   private static final List<String> PROTOCOLS = List.of("classic", "consumer");
 
+  private static final long NEWEST = 0;
+
   @TempDir static Path dir;
   private static Path url;
   private static SecuredKafka source;
   private static FlotillaClient atSource;
   private static User billing;
   private static User leaver;
-  private static Instant beforeLeaving;
+  private static long beforeLeaving;
 
   @TempDir Path targetDir;
   private SecuredKafka target;
@@ -110,8 +113,8 @@ class KafkaRestoreTest {
     target.close();
   }
 
-  private static Instant backUpNow() {
-    return atSource.admin().backups().backUpNow(SOON).ended();
+  private static long backUpNow() {
+    return atSource.admin().backups().backUpNow(SOON).getEndedUnixMs();
   }
 
   private static String tokenId(String user) {
@@ -128,13 +131,14 @@ class KafkaRestoreTest {
     return await().atMost(SOON).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(30));
   }
 
-  private static ClusterRestore at(@Nullable Instant time) {
-    return ClusterRestore.of(BackupSource.of(url.toString()).withAt(time));
+  private static RestoreClusterRequest.Builder at(long unixMs) {
+    return RestoreClusterRequest.newBuilder()
+        .setSource(BackupSource.newBuilder().setUrl(url.toString()).setAtUnixMs(unixMs));
   }
 
-  private void restore(ClusterRestore wanted, Restore.State state) {
-    atTarget.admin().backups().restoreCluster(wanted, SOON);
-    soon().until(() -> atTarget.admin().backups().listRestores().get(0).state() == state);
+  private void restore(RestoreClusterRequest.Builder wanted, RestoreState state) {
+    atTarget.admin().backups().restoreCluster(wanted.build(), SOON);
+    soon().until(() -> atTarget.admin().backups().listRestores().get(0).getState() == state);
   }
 
   private Set<String> topics(User user, String mechanism) throws Exception {
@@ -152,7 +156,7 @@ class KafkaRestoreTest {
 
   @Test
   void usersRulesAndQuotasAreBackAndARevokedTokenIsNot() throws Exception {
-    restore(at(beforeLeaving), Restore.State.DONE);
+    restore(at(beforeLeaving), RESTORE_STATE_DONE);
 
     assertThat(atTarget.access().listUsers()).isEqualTo(atSource.access().listUsers());
     for (String mechanism : List.of("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512")) {
@@ -167,7 +171,7 @@ class KafkaRestoreTest {
     String join = atSource.access().createJoinToken().secret();
     backUpNow();
 
-    restore(at(null).withUsersAt(beforeLeaving), Restore.State.DONE);
+    restore(at(NEWEST).setUsersAtUnixMs(beforeLeaving), RESTORE_STATE_DONE);
 
     assertThat(topics(leaver, "SCRAM-SHA-512")).containsExactly("payroll");
     assertThat(atTarget.access().listJoinTokens().tokens()).isEmpty();
@@ -194,17 +198,20 @@ class KafkaRestoreTest {
   void aRepeatedRestoreSaysThatItKeepsTheUsersOfTheFirstCommand() {
     try (FaultyBucket bucket = FaultyBucket.at(url)) {
       bucket.hang((kind, name) -> kind == FaultyBucket.Kind.GET && name.contains("groups/"));
-      atTarget.admin().backups().restoreCluster(at(beforeLeaving).withUsersAt(beforeLeaving), SOON);
+      atTarget
+          .admin()
+          .backups()
+          .restoreCluster(at(beforeLeaving).setUsersAtUnixMs(beforeLeaving).build(), SOON);
 
-      Restore again = atTarget.admin().backups().restoreCluster(at(beforeLeaving), SOON);
+      Restore again = atTarget.admin().backups().restoreCluster(at(beforeLeaving).build(), SOON);
 
-      assertThat(again.warnings()).anyMatch(one -> one.contains("revoked since may work"));
+      assertThat(again.getWarningsList()).anyMatch(one -> one.contains("revoked since may work"));
     }
   }
 
   @Test
   void aStandbyTellsAProducerWhyItTakesNoEvents() throws Exception {
-    restore(at(null).withFollow(true), Restore.State.FOLLOWING);
+    restore(at(NEWEST).setFollow(true), RESTORE_STATE_FOLLOWING);
 
     try (var producer = target.producer(billing)) {
       assertThatThrownBy(() -> producer.send(new ProducerRecord<>("orders", "d")).get())
@@ -218,7 +225,7 @@ class KafkaRestoreTest {
   void aStandbyFollowsARevocation() throws Exception {
     User guest = source.user("guest", "--subscribe", "orders");
     backUpNow();
-    restore(at(null).withFollow(true), Restore.State.FOLLOWING);
+    restore(at(NEWEST).setFollow(true), RESTORE_STATE_FOLLOWING);
     assertThat(topics(guest, "PLAIN")).containsExactly("orders");
 
     atSource.access().deleteToken("guest", tokenId("guest"));
@@ -239,7 +246,7 @@ class KafkaRestoreTest {
       atTarget.access().changeQuota(who, Quota.NONE.withPublishRate(5 << 20));
     }
 
-    restore(at(null).withFollow(true), Restore.State.FOLLOWING);
+    restore(at(NEWEST).setFollow(true), RESTORE_STATE_FOLLOWING);
 
     try (var consumer = target.consumer(auditor, "auto.offset.reset", "earliest")) {
       consumer.assign(List.of(new TopicPartition("payroll", 0)));
@@ -258,7 +265,7 @@ class KafkaRestoreTest {
     backUpNow();
     target.nodes.flotilla("acl", "allow", "role:local", "describe", "orders");
     try {
-      restore(at(null), Restore.State.DONE);
+      restore(at(NEWEST), RESTORE_STATE_DONE);
     } finally {
       atSource.access().deleteUser("many");
       backUpNow();
@@ -266,7 +273,7 @@ class KafkaRestoreTest {
 
     assertThat(atTarget.access().listUsers())
         .anyMatch(one -> one.name().equals("role:trainee") && one.rules().get(0).deny());
-    assertThat(atTarget.admin().backups().listRestores().get(0).warnings())
+    assertThat(atTarget.admin().backups().listRestores().get(0).getWarningsList())
         .anyMatch(one -> one.contains("\"many\" was not restored"));
   }
 
@@ -277,10 +284,10 @@ class KafkaRestoreTest {
     int used = atTarget.access().listUsers().stream().mapToInt(one -> one.rules().size()).sum();
     var unused = atTarget.access().createUser("many", List.of(), allRulesBut(used));
 
-    restore(at(null), Restore.State.DONE);
+    restore(at(NEWEST), RESTORE_STATE_DONE);
 
     assertThat(atTarget.access().listUsers()).noneMatch(one -> one.name().equals("billing"));
-    assertThat(atTarget.admin().backups().listRestores().get(0).warnings())
+    assertThat(atTarget.admin().backups().listRestores().get(0).getWarningsList())
         .anyMatch(one -> one.contains("no users or rules are restored"));
   }
 
@@ -301,7 +308,7 @@ class KafkaRestoreTest {
       List<KafkaConsumer<String, String>> members = List.of(classic, consumer);
       members.forEach(member -> assertThat(member.poll(Duration.ZERO)).isEmpty());
       bucket.hang((kind, name) -> kind == FaultyBucket.Kind.GET && name.contains("/s-"));
-      atTarget.admin().backups().restoreCluster(at(null), SOON);
+      atTarget.admin().backups().restoreCluster(at(NEWEST).build(), SOON);
       soon().until(() -> bucket.waiting() > 0);
       var sent = producer.send(new ProducerRecord<>("orders", "d"));
       for (var member : members) {

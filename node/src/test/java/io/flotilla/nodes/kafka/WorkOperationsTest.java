@@ -101,8 +101,9 @@ class WorkOperationsTest {
             () -> {
               var partition = client.admin().describeGroup(name).partitions().get(0);
               assertThat(Objects.requireNonNull(partition.progress()).lagEvents()).isEqualTo(open);
-              assertThat(Objects.requireNonNull(partition.work()).parked()).isEqualTo(parked);
-              assertThat(Objects.requireNonNull(partition.work()).leased()).isZero();
+              assertThat(Objects.requireNonNull(partition.work()).getParkedEvents())
+                  .isEqualTo(parked);
+              assertThat(Objects.requireNonNull(partition.work()).getLeasedEvents()).isZero();
             });
   }
 

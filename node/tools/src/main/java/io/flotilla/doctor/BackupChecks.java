@@ -1,8 +1,12 @@
 package io.flotilla.doctor;
 
-import io.flotilla.client.BackupStatus;
+import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_FAILED;
+import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_FOLLOWING;
+import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_RUNNING;
+
 import io.flotilla.client.ClusterDescription;
-import io.flotilla.client.Restore;
+import io.flotilla.proto.v1.Backup;
+import io.flotilla.proto.v1.Restore;
 import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,7 +39,7 @@ public final class BackupChecks {
     if (problem != null) {
       return CHECKS.stream().map(check -> Finding.unknown(check, problem)).toList();
     }
-    BackupStatus status = evidence.status();
+    Backup status = evidence.status();
     return List.of(
         behind(status, evidence.tiered(), cluster),
         damaged(status),
@@ -44,72 +48,73 @@ public final class BackupChecks {
   }
 
   private static Finding behind(
-      @Nullable BackupStatus status, List<String> tiered, ClusterDescription cluster) {
+      @Nullable Backup status, List<String> tiered, ClusterDescription cluster) {
     if (status == null) {
       return Finding.ok(Check.BACKUP_BEHIND, "no backup; it needs feature level 3");
     }
     Finding.Collector found =
         new Finding.Collector(Check.BACKUP_BEHIND).shownBy("flotilla", "backup", "status");
-    if (!status.running()) {
+    if (!status.getRunning()) {
       tiered.forEach(
           topic -> found.warn("topic " + topic + " cannot evict events, because no backup runs"));
     }
-    if (status.url().isEmpty()) {
+    if (status.getUrl().isEmpty()) {
       return found.orOk("no backup; to start one: flotilla backup start URL");
     }
-    if (!status.clusterId().equals(cluster.clusterId())) {
+    if (!status.getClusterId().equals(cluster.clusterId())) {
       found.warn(
           "this cluster is a copy of cluster "
-              + status.clusterId()
+              + status.getClusterId()
               + ", so its backup is stopped; to start its own: flotilla backup start URL");
       found.warn("evicted events are read from that cluster's folder, where it may delete them");
     }
     shrinking(status, found);
-    if (!status.running()) {
+    if (!status.getRunning()) {
       return found.orOk("the backup is stopped; to continue: flotilla backup start");
     }
-    Duration lag = status.lag();
+    Duration lag = since(status.getRestorableToUnixMs(), status);
     String reach =
         lag == null ? "the backup has no whole point yet" : "restorable up to " + ago(lag);
     late(status, found);
     String missed =
-        DisplayFormat.count(status.missedEvents(), "event")
+        DisplayFormat.count(status.getMissedEvents(), "event")
             + " missed: deleted before a point had them";
-    if (status.missedEvents() > 0 && !found.isEmpty()) { // Alone it needs no action: it is past.
+    if (status.getMissedEvents() > 0 && !found.isEmpty()) { // Alone it needs no action: it is past.
       found.warn(missed);
     }
-    return found.orOk(status.missedEvents() > 0 ? reach + "; " + missed : reach);
+    return found.orOk(status.getMissedEvents() > 0 ? reach + "; " + missed : reach);
   }
 
   /** After a whole window, a stop counts as a choice. */
-  private static void shrinking(BackupStatus status, Finding.Collector found) {
-    Instant stopped = status.stopped();
-    if (stopped != null && stopped.plus(status.keep()).isAfter(status.clock())) {
+  private static void shrinking(Backup status, Finding.Collector found) {
+    Duration keep = Duration.ofMillis(status.getKeepMs());
+    Duration stopped = since(status.getStoppedUnixMs(), status);
+    if (stopped != null && stopped.compareTo(keep) < 0) {
       found.warn(
           "the backup is stopped, and lacks all since "
-              + ago(Duration.between(stopped, status.clock()))
+              + ago(stopped)
               + "; to continue: flotilla backup start");
     }
-    BackupStatus.NextKeep next = status.nextKeep();
-    if (next != null) {
+    if (status.getNextKeepMs() != 0) {
       found.warn(
           "the backup's window shrinks from %s to %s at %s; see flotilla backup status"
               .formatted(
-                  DisplayFormat.span(status.keep()), DisplayFormat.span(next.keep()), next.from()));
+                  DisplayFormat.span(keep),
+                  DisplayFormat.span(Duration.ofMillis(status.getNextKeepMs())),
+                  Instant.ofEpochMilli(status.getNextKeepUnixMs())));
     }
   }
 
-  private static void late(BackupStatus status, Finding.Collector found) {
-    Duration lag = status.lag();
-    Instant started = Objects.requireNonNullElse(status.started(), status.clock());
+  private static void late(Backup status, Finding.Collector found) {
+    Duration lag = since(status.getRestorableToUnixMs(), status);
+    Duration unsaved = lag == null ? since(status.getStartedUnixMs(), status) : lag;
     Duration over =
-        Objects.requireNonNullElse(lag, Duration.between(started, status.clock()))
-            .minus(status.interval().multipliedBy(2));
-    boolean hindered = !status.problem().isEmpty() || !status.behind().isEmpty();
+        Objects.requireNonNullElse(unsaved, Duration.ZERO).minusMillis(2 * status.getIntervalMs());
+    boolean hindered = !status.getProblem().isEmpty() || !status.getBehindList().isEmpty();
     // A new metadata leader knows no time until its first round has ended.
     boolean late =
         over.compareTo(LAG_WARN) > 0
-            && (lag != null || hindered || !status.lostObjects().isEmpty());
+            && (lag != null || hindered || !status.getLostObjectsList().isEmpty());
     String sentence =
         lag == null
             ? "the backup knows no whole point"
@@ -119,82 +124,81 @@ public final class BackupChecks {
     } else if (late) {
       found.warn(sentence);
     }
-    if (!status.problem().isEmpty()) {
-      found.warn("the backup fails: " + status.problem());
+    if (!status.getProblem().isEmpty()) {
+      found.warn("the backup fails: " + status.getProblem());
     }
     if (late) {
-      status.behind().forEach(one -> found.warn(one.what() + ": " + one.why()));
+      status.getBehindList().forEach(one -> found.warn(one.getWhat() + ": " + one.getWhy()));
     }
   }
 
-  private static Finding damaged(@Nullable BackupStatus status) {
+  private static Finding damaged(@Nullable Backup status) {
     Finding.Collector found =
         new Finding.Collector(Check.BACKUP_DAMAGED).shownBy("flotilla", "backup", "status");
-    if (status == null || !status.running()) {
+    if (status == null || !status.getRunning()) {
       return found.orOk("no backup runs");
     }
-    if (!status.foreignPoint().isEmpty()) {
+    if (!status.getForeignPoint().isEmpty()) {
       found.fail(
-          "another copy of this cluster writes to its backup: point " + status.foreignPoint());
+          "another copy of this cluster writes to its backup: point " + status.getForeignPoint());
     }
-    if (!status.lostObjects().isEmpty()) {
+    if (!status.getLostObjectsList().isEmpty()) {
       found.fail(
-          "the backup has lost " + DisplayFormat.count(status.lostObjects().size(), "object"));
-      status.lostObjects().forEach(found::fail);
+          "the backup has lost "
+              + DisplayFormat.count(status.getLostObjectsList().size(), "object"));
+      status.getLostObjectsList().forEach(found::fail);
     }
-    BackupStatus.Loss loss = status.loss();
-    if (loss != null) {
-      found.warn("points that are older than " + loss.at() + " may be damaged: " + loss.what());
+    if (!status.getLoss().isEmpty()) {
+      Instant lost = Instant.ofEpochMilli(status.getLossUnixMs());
+      found.warn("points that are older than " + lost + " may be damaged: " + status.getLoss());
     }
-    if (!status.collectorProblem().isEmpty()) {
-      found.warn("old objects of the backup are not deleted: " + status.collectorProblem());
+    if (!status.getCollectorProblem().isEmpty()) {
+      found.warn("old objects of the backup are not deleted: " + status.getCollectorProblem());
     }
     return found.orOk("no damage is known; flotilla backup verify reads all objects");
   }
 
-  private static Finding restores(List<Restore> restores, @Nullable BackupStatus status) {
+  private static Finding restores(List<Restore> restores, @Nullable Backup status) {
     Finding.Collector found =
         new Finding.Collector(Check.RESTORES).shownBy("flotilla", "operation", "list");
     List<String> seen = new ArrayList<>();
     for (Restore one : restores) {
-      String name = one.id() + (one.topic().isEmpty() ? "" : " of topic " + one.topic());
-      if (one.state() == Restore.State.FAILED) {
+      String name = one.getId() + (one.getTopic().isEmpty() ? "" : " of topic " + one.getTopic());
+      if (one.getState() == RESTORE_STATE_FAILED) {
         found.fail(
             "the restore of "
-                + (one.topic().isEmpty() ? "the cluster" : "topic " + one.topic())
+                + (one.getTopic().isEmpty() ? "the cluster" : "topic " + one.getTopic())
                 + " has failed");
-        found.fail(one.id() + ": " + one.obstacle());
-      } else if (one.state() == Restore.State.RUNNING) {
+        found.fail(one.getId() + ": " + one.getObstacle());
+      } else if (one.getState() == RESTORE_STATE_RUNNING) {
         seen.add(
             name
                 + " runs: "
-                + one.topicsDone()
+                + one.getTopicsDone()
                 + " of "
-                + DisplayFormat.count(one.topicCount(), "topic")
+                + DisplayFormat.count(one.getTopicCount(), "topic")
                 + " complete");
-        if (!one.obstacle().isEmpty()) {
-          found.warn(name + " waits: " + one.obstacle());
+        if (!one.getObstacle().isEmpty()) {
+          found.warn(name + " waits: " + one.getObstacle());
         }
-      } else if (one.state() == Restore.State.FOLLOWING && status != null) {
-        seen.add(standby(one, status.clock(), found));
+      } else if (one.getState() == RESTORE_STATE_FOLLOWING && status != null) {
+        seen.add(standby(one, status, found));
       }
     }
     return found.orOk(seen.isEmpty() ? "no restore runs" : String.join("; ", seen));
   }
 
   /** An idle source writes no points. So a standby that has the newest one is not behind. */
-  private static String standby(Restore standby, Instant now, Finding.Collector found) {
-    Instant reached = standby.reached();
-    Duration checked = standby.sinceChecked();
+  private static String standby(Restore standby, Backup status, Finding.Collector found) {
+    Duration reached = since(standby.getReachedUnixMs(), status);
+    Duration checked = since(standby.getCheckedUnixMs(), status);
     String sentence =
         "this standby has "
-            + (reached == null
-                ? "no whole point"
-                : "its source up to " + ago(Duration.between(reached, now)));
+            + (reached == null ? "no whole point" : "its source up to " + ago(reached));
     boolean current = checked != null && checked.compareTo(STANDBY_WARN) <= 0;
-    boolean recent = reached != null && Duration.between(reached, now).compareTo(STANDBY_WARN) <= 0;
-    if (!standby.obstacle().isEmpty()) {
-      found.warn(sentence + ", and waits: " + standby.obstacle());
+    boolean recent = reached != null && reached.compareTo(STANDBY_WARN) <= 0;
+    if (!standby.getObstacle().isEmpty()) {
+      found.warn(sentence + ", and waits: " + standby.getObstacle());
     } else if (!current && !recent) {
       found.warn(sentence + ", and is behind the newest point");
     }
@@ -208,6 +212,11 @@ public final class BackupChecks {
                 "flotilla", "topic", "alter", "--all", "--reset=retention.paused", "--dry-run");
     topics.forEach(topic -> found.warn("the retention of topic " + topic + " is paused"));
     return found.orOk("no topic's retention is paused");
+  }
+
+  /** How long ago a time was, by the cluster's clock; null if there is no such time. */
+  private static @Nullable Duration since(long unixMs, Backup status) {
+    return unixMs == 0 ? null : Duration.ofMillis(status.getClockUnixMs() - unixMs);
   }
 
   private static String ago(Duration time) {

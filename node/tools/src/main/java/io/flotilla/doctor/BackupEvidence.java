@@ -1,7 +1,7 @@
 package io.flotilla.doctor;
 
-import io.flotilla.client.BackupStatus;
-import io.flotilla.client.Restore;
+import io.flotilla.proto.v1.Backup;
+import io.flotilla.proto.v1.Restore;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param problem why the cluster did not report; null: it did
  */
 public record BackupEvidence(
-    @Nullable BackupStatus status,
+    @Nullable Backup status,
     List<Restore> restores,
     List<String> paused,
     List<String> tiered,

@@ -76,7 +76,8 @@ public final class GroupDiagnosis {
             .collect(
                 Collectors.groupingBy(PartitionLag::status, TreeMap::new, Collectors.toList()));
     // Another problem of a partition must not hide its parked events.
-    List<PartitionLag> parked = lags.stream().filter(lag -> lag.work().parked() > 0).toList();
+    List<PartitionLag> parked =
+        lags.stream().filter(lag -> lag.work().getParkedEvents() > 0).toList();
     if (!parked.isEmpty()) {
       wrong.put(LagStatus.PARKED, parked);
     }
@@ -162,14 +163,18 @@ public final class GroupDiagnosis {
               + waiting;
       case FALLING_BEHIND -> falling(all) + "; " + waiting;
       case OBSTRUCTED ->
-          "no further events are read: " + DisplayFormat.printable(worst.work().obstacle());
+          "no further events are read: " + DisplayFormat.printable(worst.work().getObstacle());
       case FAILING ->
           WorkText.eventsAre(
-                  all.stream().mapToLong(lag -> lag.work().failing() - lag.work().parked()).sum())
+                  all.stream()
+                      .mapToLong(
+                          lag -> lag.work().getFailingEvents() - lag.work().getParkedEvents())
+                      .sum())
               + " retried after a failure; "
               + waiting;
       case PARKED ->
-          WorkText.eventsAre(all.stream().mapToLong(lag -> lag.work().parked()).sum()) + " parked";
+          WorkText.eventsAre(all.stream().mapToLong(lag -> lag.work().getParkedEvents()).sum())
+              + " parked";
       case EVENTS_DELETED -> deleted(worst);
       case CATCHING_UP, NEVER_COMMITTED, KEEPING_UP, CAUGHT_UP -> waiting;
     };

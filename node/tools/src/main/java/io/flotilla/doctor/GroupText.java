@@ -4,7 +4,7 @@ import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupDescription.State;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
-import io.flotilla.client.WorkCounts;
+import io.flotilla.proto.v1.WorkCounts;
 import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
 import java.util.Comparator;
@@ -41,7 +41,7 @@ public final class GroupText {
         group.partitions().stream().filter(each -> each.progress() != null).toList();
     StringBuilder text = new StringBuilder(group.name()).append(' ');
     List<GroupPartitionDescription> moving = known.stream().filter(GroupText::moves).toList();
-    long parked = WorkText.sum(group, WorkCounts::parked);
+    long parked = WorkText.sum(group, WorkCounts::getParkedEvents);
     if (GroupCheck.hasNoMembers(group)) {
       text.append(memberless(moving));
     } else {
@@ -62,7 +62,7 @@ public final class GroupText {
   /** False if only parked keys have open events there. */
   private static boolean moves(GroupPartitionDescription one) {
     WorkCounts work = one.work();
-    return work == null || work.parked() == 0 || progress(one).oldestUnprocessed() != null;
+    return work == null || work.getParkedEvents() == 0 || progress(one).oldestUnprocessed() != null;
   }
 
   private static String memberless(List<GroupPartitionDescription> known) {

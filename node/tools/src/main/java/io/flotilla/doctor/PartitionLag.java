@@ -4,7 +4,7 @@ import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
-import io.flotilla.client.WorkCounts;
+import io.flotilla.proto.v1.WorkCounts;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +35,7 @@ public record PartitionLag(
 
   private static final int IN_FLIGHT_SECONDS = 2;
 
-  private static final WorkCounts NO_WORK = new WorkCounts(0, 0, 0, 0, 0, 0, 0, null, "");
+  private static final WorkCounts NO_WORK = WorkCounts.getDefaultInstance();
 
   /**
    * @param before the same partition in the first sample; null if there was only one sample
@@ -149,10 +149,10 @@ public record PartitionLag(
     if (progress.lagEvents() == 0) {
       return LagStatus.CAUGHT_UP;
     }
-    if (!work.obstacle().isEmpty()) {
+    if (!work.getObstacle().isEmpty()) {
       return LagStatus.OBSTRUCTED;
     }
-    if (work.parked() > 0 && progress.oldestUnprocessed() == null) {
+    if (work.getParkedEvents() > 0 && progress.oldestUnprocessed() == null) {
       return LagStatus.PARKED;
     }
     if (GroupCheck.hasNoMembers(group)) {
@@ -160,9 +160,11 @@ public record PartitionLag(
     }
     boolean waits = progress.lag().compareTo(WAITING_MIN) >= 0 && !allAreLeased(work, progress);
     if (waits && catchUp == null) {
-      return work.failing() > work.parked() ? LagStatus.FAILING : LagStatus.FALLING_BEHIND;
+      return work.getFailingEvents() > work.getParkedEvents()
+          ? LagStatus.FAILING
+          : LagStatus.FALLING_BEHIND;
     }
-    if (work.parked() > 0) {
+    if (work.getParkedEvents() > 0) {
       return LagStatus.PARKED;
     }
     return waits ? LagStatus.CATCHING_UP : LagStatus.KEEPING_UP;
@@ -170,7 +172,8 @@ public record PartitionLag(
 
   /** Whether no event waits for a worker. Long jobs are old, but the group is not behind. */
   static boolean allAreLeased(@Nullable WorkCounts work, Progress progress) {
-    return work != null && progress.lagEvents() <= (long) work.leased() + work.parked();
+    return work != null
+        && progress.lagEvents() <= (long) work.getLeasedEvents() + work.getParkedEvents();
   }
 
   WorkCounts work() {

@@ -6,7 +6,7 @@ import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicSettings;
-import io.flotilla.client.WorkCounts;
+import io.flotilla.proto.v1.WorkCounts;
 import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
 import java.time.Instant;
@@ -53,7 +53,7 @@ public final class WorkChecks {
   private static Finding parked(List<GroupDescription> groups, WorkEvidence evidence) {
     Finding.Collector found = new Finding.Collector(Check.EVENTS_PARKED);
     for (GroupDescription group : groups) {
-      long parked = WorkText.sum(group, WorkCounts::parked);
+      long parked = WorkText.sum(group, WorkCounts::getParkedEvents);
       if (parked == 0) {
         continue;
       }
@@ -62,12 +62,12 @@ public final class WorkChecks {
       }
       String uncopied =
           evidence.failing().getOrDefault(group.name(), List.of()).stream()
-              .filter(event -> !event.deadLetterError().isEmpty())
+              .filter(event -> !event.getDeadLetterError().isEmpty())
               .findFirst()
               .map(
                   event ->
                       "; %s cannot be copied to the dead-letter topic: %s"
-                          .formatted(WorkText.place(event), event.deadLetterError()))
+                          .formatted(WorkText.place(event), event.getDeadLetterError()))
               .orElse("");
       String count = DisplayFormat.count(parked, "parked event");
       found.warn(name(group) + " has " + count + DisplayFormat.printable(uncopied));
@@ -85,7 +85,7 @@ public final class WorkChecks {
     Finding.Collector found = new Finding.Collector(Check.EVENTS_EXPIRING);
     StringBuilder seen = new StringBuilder(checked(groups));
     for (GroupDescription group : groups) {
-      long expired = WorkText.sum(group, WorkCounts::expired);
+      long expired = WorkText.sum(group, WorkCounts::getExpiredEvents);
       String removed = "retention has removed " + DisplayFormat.count(expired, "open event");
       if (expired > 0) {
         seen.append("; earlier, ").append(removed).append(" of ").append(name(group));
@@ -122,11 +122,11 @@ public final class WorkChecks {
     if (first < progress.logStartOffset()) {
       return Optional.of("open events of " + one.partition() + " were removed from the log");
     }
-    Instant oldest = work.oldestOpen();
-    if (oldest == null || retention == null || now == null) {
+    long oldest = work.getOldestOpenUnixMs();
+    if (oldest == 0 || retention == null || now == null) {
       return Optional.empty();
     }
-    Duration age = Duration.between(oldest, now);
+    Duration age = Duration.ofMillis(now.toEpochMilli() - oldest);
     return age.toMillis() <= EXPIRING_RATIO * retention.toMillis()
         ? Optional.empty()
         : Optional.of(

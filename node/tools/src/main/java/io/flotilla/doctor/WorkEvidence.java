@@ -1,7 +1,7 @@
 package io.flotilla.doctor;
 
-import io.flotilla.client.FailingEvent;
 import io.flotilla.client.TopicDescription;
+import io.flotilla.proto.v1.FailingEvent;
 import java.util.List;
 import java.util.Map;
 

@@ -1,9 +1,9 @@
 package io.flotilla.doctor;
 
-import io.flotilla.client.FailingEvent;
 import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupPartitionDescription;
-import io.flotilla.client.WorkCounts;
+import io.flotilla.proto.v1.FailingEvent;
+import io.flotilla.proto.v1.WorkCounts;
 import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,13 +21,18 @@ public final class WorkText {
 
   /** Where the event is, as {@code orders-2@17}. */
   public static String place(FailingEvent event) {
-    return event.partition() + "@" + event.offset();
+    return event.getTopic() + "-" + event.getPartition() + "@" + event.getOffset();
   }
 
   /** The key as text, or as {@code 0x} and hex if it is not UTF-8. It is not yet printable. */
   public static @Nullable String key(FailingEvent event) {
-    byte[] key = event.key();
-    return key == null ? null : DisplayFormat.textOrHex(key, key.length < KEY_BYTES_MAX);
+    byte[] key = event.getKey().toByteArray();
+    return !event.hasKey() ? null : DisplayFormat.textOrHex(key, key.length < KEY_BYTES_MAX);
+  }
+
+  /** What the event waits for, such as {@code PARKED}. */
+  public static String state(FailingEvent event) {
+    return event.getState().name().replace("FAILING_STATE_", "").replace("UNRECOGNIZED", "UNKNOWN");
   }
 
   /** One count of a group, summed over its partitions. */
@@ -51,25 +56,26 @@ public final class WorkText {
         key == null || group.kind() == GroupDescription.Kind.UNORDERED_WORK
             ? place(event)
             : "key \"" + key + "\" waits for " + place(event) + ", which";
-    String attempts = DisplayFormat.count(event.deliveryAttempts(), "attempt");
+    String attempts = DisplayFormat.count(event.getDeliveryAttempts(), "attempt");
     return DisplayFormat.printable(
         subject
-            + switch (event.state()) {
-              case PARKED -> " is parked";
-              case DEAD_LETTERING -> " is parked for the dead-letter topic";
-              case LEASED -> " is with a worker again";
-              case WAITING, UNKNOWN -> " is tried again" + when(event.nextAttempt(), now) + ",";
+            + switch (event.getState()) {
+              case FAILING_STATE_PARKED -> " is parked";
+              case FAILING_STATE_DEAD_LETTERING -> " is parked for the dead-letter topic";
+              case FAILING_STATE_LEASED -> " is with a worker again";
+              default -> " is tried again" + when(event.getNextAttemptUnixMs(), now) + ",";
             }
             + " after "
             + attempts
-            + (event.reason().isEmpty() ? "" : ": " + event.reason())
-            + (event.deadLetterError().isEmpty()
+            + (event.getReason().isEmpty() ? "" : ": " + event.getReason())
+            + (event.getDeadLetterError().isEmpty()
                 ? ""
-                : "; it could not be copied: " + event.deadLetterError()));
+                : "; it could not be copied: " + event.getDeadLetterError()));
   }
 
-  private static String when(@Nullable Instant next, Instant now) {
-    return next == null || !next.isAfter(now)
+  private static String when(long nextUnixMs, Instant now) {
+    Instant next = Instant.ofEpochMilli(nextUnixMs);
+    return !next.isAfter(now)
         ? " as soon as a worker is free"
         : " in " + DisplayFormat.span(Duration.between(now, next));
   }
@@ -80,19 +86,20 @@ public final class WorkText {
         "%s %s %d@%d"
             .formatted(
                 DisplayFormat.shellWord(group.name()),
-                event.partition().topic(),
-                event.partition().partition(),
-                event.offset());
+                event.getTopic(),
+                event.getPartition(),
+                event.getOffset());
     String skip = "; or give it up: flotilla group skip " + arguments;
-    return switch (event.state()) {
-      case PARKED -> "fix the cause, then: flotilla group retry " + arguments + skip;
-      case DEAD_LETTERING ->
-          (event.deadLetterError().isEmpty()
+    return switch (event.getState()) {
+      case FAILING_STATE_PARKED -> "fix the cause, then: flotilla group retry " + arguments + skip;
+      case FAILING_STATE_DEAD_LETTERING ->
+          (event.getDeadLetterError().isEmpty()
                   ? "keep a worker with a dead-letter topic running"
                   : "fix the dead-letter topic, or the worker's right to write it")
               + skip;
-      case LEASED -> "wait for the worker's answer; see the event: flotilla get " + place(event);
-      case WAITING, UNKNOWN -> "wait, or try it now: flotilla group retry " + arguments + skip;
+      case FAILING_STATE_LEASED ->
+          "wait for the worker's answer; see the event: flotilla get " + place(event);
+      default -> "wait, or try it now: flotilla group retry " + arguments + skip;
     };
   }
 }

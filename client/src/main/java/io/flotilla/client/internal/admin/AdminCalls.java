@@ -15,7 +15,6 @@ import io.flotilla.client.NewTopic;
 import io.flotilla.client.NodeDescription;
 import io.flotilla.client.NodeDrain;
 import io.flotilla.client.PartitionOffsetInfo;
-import io.flotilla.client.PartitionTrim;
 import io.flotilla.client.PartitionVerification;
 import io.flotilla.client.ReplicaMove;
 import io.flotilla.client.StartPosition;
@@ -48,6 +47,7 @@ import io.flotilla.proto.v1.MoveLeaderRequest;
 import io.flotilla.proto.v1.MoveLeaderResponse;
 import io.flotilla.proto.v1.Topic;
 import io.flotilla.proto.v1.TrimPartitionRequest;
+import io.flotilla.proto.v1.TrimPartitionResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -170,11 +170,11 @@ public final class AdminCalls implements Admin {
 
   @Override
   public long trimPartition(String topic, int partition, long beforeOffset) {
-    return trimPartition(topic, partition, beforeOffset, false).logStart();
+    return trimPartition(topic, partition, beforeOffset, false).getLogStartOffset();
   }
 
   @Override
-  public PartitionTrim trimPartition(
+  public TrimPartitionResponse trimPartition(
       String topic, int partition, long beforeOffset, boolean skipBackup) {
     Arguments.notNull("topic", topic);
     TrimPartitionRequest request =
@@ -184,7 +184,7 @@ public final class AdminCalls implements Admin {
             .setBeforeOffset(beforeOffset)
             .setSkipBackup(skipBackup)
             .build();
-    return TopicWire.trim(admin(stub -> stub.trimPartition(request), UnaryCalls.Repeat.IDEMPOTENT));
+    return admin(stub -> stub.trimPartition(request), UnaryCalls.Repeat.IDEMPOTENT);
   }
 
   @Override

@@ -208,7 +208,7 @@ record GroupAdminCalls(ClusterConnection cluster, Duration timeout) {
         partition.hasFailure() ? null : progress(partition),
         partition.hasFailure() ? partition.getFailure().getMessage() : null,
         partition.getUnread(),
-        partition.hasWork() ? WorkGroupCalls.counts(partition.getWork()) : null);
+        partition.hasWork() ? partition.getWork() : null);
   }
 
   private static Progress progress(GroupPartition partition) {

@@ -3,7 +3,6 @@ package io.flotilla.client.internal.admin;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.flotilla.client.Cleanup;
 import io.flotilla.client.NewTopic;
-import io.flotilla.client.PartitionTrim;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicResult;
 import io.flotilla.client.TopicSettings;
@@ -14,7 +13,6 @@ import io.flotilla.proto.v1.CreateTopicsResponse;
 import io.flotilla.proto.v1.DeleteTopicsResponse;
 import io.flotilla.proto.v1.TopicCreation;
 import io.flotilla.proto.v1.TopicDeletion;
-import io.flotilla.proto.v1.TrimPartitionResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,16 +77,9 @@ final class TopicWire {
                   one.getDeleted().getTopicId(),
                   null,
                   null,
-                  BackupWire.time(one.getDeleted().getRestorableUntilUnixMs())));
+                  Wire.time(one.getDeleted().getRestorableUntilUnixMs())));
     }
     return results;
-  }
-
-  static PartitionTrim trim(TrimPartitionResponse trimmed) {
-    return new PartitionTrim(
-        trimmed.getLogStartOffset(),
-        BackupWire.time(trimmed.getRestorableAtUnixMs()),
-        BackupWire.time(trimmed.getRestorableUntilUnixMs()));
   }
 
   static TopicSettings settings(io.flotilla.proto.v1.TopicSettings wire) {

@@ -1,13 +1,10 @@
 package io.flotilla.client.internal.admin;
 
-import io.flotilla.client.FailingEvent;
-import io.flotilla.client.FailingEvent.State;
-import io.flotilla.client.FailingSelection;
-import io.flotilla.client.TopicPartition;
-import io.flotilla.client.WorkCounts;
 import io.flotilla.client.WorkGroups;
 import io.flotilla.client.internal.common.Arguments;
 import io.flotilla.client.internal.connection.UnaryCalls;
+import io.flotilla.proto.v1.FailingEvent;
+import io.flotilla.proto.v1.FailingSelection;
 import io.flotilla.proto.v1.ListFailingRequest;
 import io.flotilla.proto.v1.ListFailingResponse;
 import io.flotilla.proto.v1.RetryEventsRequest;
@@ -40,7 +37,7 @@ record WorkGroupCalls(UnaryCalls unary, Duration timeout) implements WorkGroups 
               .setPageToken(token)
               .build();
       ListFailingResponse page = call(stub -> stub.listFailing(request), UnaryCalls.Repeat.READ);
-      page.getEventsList().forEach(event -> events.add(event(event)));
+      events.addAll(page.getEventsList());
       token = page.getNextPageToken();
     } while (!token.isEmpty() && events.size() < limit);
     return events;
@@ -49,7 +46,8 @@ record WorkGroupCalls(UnaryCalls unary, Duration timeout) implements WorkGroups 
   @Override
   public long retry(String group, FailingSelection events) {
     Arguments.notNull("group", group);
-    var request = RetryEventsRequest.newBuilder().setGroup(group).setSelection(selection(events));
+    Arguments.notNull("events", events);
+    var request = RetryEventsRequest.newBuilder().setGroup(group).setSelection(events);
     return call(stub -> stub.retryEvents(request.build()), UnaryCalls.Repeat.ONCE)
         .getChangedEvents();
   }
@@ -57,58 +55,13 @@ record WorkGroupCalls(UnaryCalls unary, Duration timeout) implements WorkGroups 
   @Override
   public long skip(String group, FailingSelection events) {
     Arguments.notNull("group", group);
-    var request = SkipEventsRequest.newBuilder().setGroup(group).setSelection(selection(events));
+    Arguments.notNull("events", events);
+    var request = SkipEventsRequest.newBuilder().setGroup(group).setSelection(events);
     return call(stub -> stub.skipEvents(request.build()), UnaryCalls.Repeat.ONCE)
         .getChangedEvents();
   }
 
   private <T> T call(Function<WorkServiceBlockingStub, T> request, UnaryCalls.Repeat repeat) {
     return unary.call(WorkServiceGrpc::newBlockingStub, request, repeat, timeout);
-  }
-
-  private static io.flotilla.proto.v1.FailingSelection selection(FailingSelection events) {
-    Arguments.notNull("events", events);
-    var wire =
-        io.flotilla.proto.v1.FailingSelection.newBuilder()
-            .setTopic(events.topic())
-            .setTopicId(events.topicId())
-            .setAllParked(events.allParked());
-    for (FailingSelection.At at : events.events()) {
-      wire.addEventsBuilder().setPartition(at.partition()).setOffset(at.offset());
-    }
-    return wire.build();
-  }
-
-  private static FailingEvent event(io.flotilla.proto.v1.FailingEvent event) {
-    return new FailingEvent(
-        new TopicPartition(event.getTopic(), event.getPartition()),
-        event.getTopicId(),
-        event.getOffset(),
-        event.hasKey() ? event.getKey().toByteArray() : null,
-        switch (event.getState()) {
-          case FAILING_STATE_WAITING -> State.WAITING;
-          case FAILING_STATE_LEASED -> State.LEASED;
-          case FAILING_STATE_PARKED -> State.PARKED;
-          case FAILING_STATE_DEAD_LETTERING -> State.DEAD_LETTERING;
-          case FAILING_STATE_UNSPECIFIED, UNRECOGNIZED -> State.UNKNOWN;
-        },
-        event.getDeliveryAttempts(),
-        event.getFailedAttempts(),
-        Wire.time(event.getNextAttemptUnixMs()),
-        event.getReason(),
-        event.getDeadLetterError());
-  }
-
-  static WorkCounts counts(io.flotilla.proto.v1.WorkCounts counts) {
-    return new WorkCounts(
-        counts.getLeasedEvents(),
-        counts.getFailingEvents(),
-        counts.getParkedEvents(),
-        counts.getDeadLetteredEvents(),
-        counts.getSkippedEvents(),
-        counts.getExpiredEvents(),
-        counts.getSupersededEvents(),
-        Wire.time(counts.getOldestOpenUnixMs()),
-        counts.getObstacle());
   }
 }

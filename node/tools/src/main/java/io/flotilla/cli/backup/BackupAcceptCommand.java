@@ -6,15 +6,14 @@ import io.flotilla.cli.command.TypedName;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Text;
-import io.flotilla.client.BackupPoint;
 import io.flotilla.client.Backups;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.proto.v1.AcceptBackupResponse;
+import io.flotilla.proto.v1.BackupPoint;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -32,23 +31,7 @@ import picocli.CommandLine.Option;
 final class BackupAcceptCommand extends ClusterAction<BackupAcceptCommand.Output> {
 
   /** What another copy of this cluster has written. */
-  record Output(
-      long points,
-      @Nullable PointOutput newest,
-      List<String> topics,
-      @Nullable Instant keptUntil,
-      boolean accepted) {
-
-    static Output of(Backups.ForeignPoints found, boolean accepted) {
-      BackupPoint newest = found.newest();
-      return new Output(
-          found.count(),
-          newest == null ? null : PointOutput.of(newest),
-          found.topics(),
-          found.keptUntil(),
-          accepted);
-    }
-  }
+  record Output(AcceptBackupResponse found, boolean accepted) {}
 
   @Option(
       names = {"-y", "--yes"},
@@ -71,44 +54,49 @@ final class BackupAcceptCommand extends ClusterAction<BackupAcceptCommand.Output
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) throws IOException {
     Backups backups = client.admin().backups();
-    Output found = Output.of(backups.accept(true), false);
-    if (found.points() > 0 && !dryRun) {
+    AcceptBackupResponse found = backups.accept(true);
+    boolean accepts = found.getPointCount() > 0 && !dryRun;
+    if (accepts) {
       if (!yes) {
         TypedName sure = new TypedName("the other copy's points", "accept", "give up", "accepted");
         sure.requireTerminal(printer.terminal());
         describe(found).forEach(printer.terminal()::note);
         sure.ask(printer.terminal());
       }
-      found = Output.of(backups.accept(false), true);
+      found = backups.accept(false);
     }
-    printer.one(found, this::text);
-    return dryRun && found.points() > 0 ? ExitCode.WOULD_CHANGE : ExitCode.DONE;
+    printer.one(new Output(found, accepts), this::text);
+    return dryRun && found.getPointCount() > 0 ? ExitCode.WOULD_CHANGE : ExitCode.DONE;
   }
 
-  private List<String> describe(Output found) {
+  private List<String> describe(AcceptBackupResponse found) {
     List<String> lines = new ArrayList<>();
     lines.add(
-        "Another copy of this cluster has written " + Text.count(found.points(), "point") + ".");
-    if (found.newest() != null) {
+        "Another copy of this cluster has written "
+            + Text.count(found.getPointCount(), "point")
+            + ".");
+    if (found.hasNewest()) {
+      BackupPoint newest = found.getNewest();
       lines.add(
-          "The newest is " + found.newest().name() + ", of " + found.newest().end(utc()) + ".");
+          "The newest is " + newest.getName() + ", of " + BackupText.end(newest, utc()) + ".");
     }
-    if (!found.topics().isEmpty()) {
-      lines.add("Only that copy has these topics: " + String.join(", ", found.topics()));
+    if (!found.getTopicsList().isEmpty()) {
+      lines.add("Only that copy has these topics: " + String.join(", ", found.getTopicsList()));
     }
     lines.add(
         "Once accepted, its points are deleted after "
-            + Text.time(found.keptUntil(), utc())
+            + Text.time(found.getKeptUntilUnixMs(), utc())
             + ". Until then they can be restored with --point.");
     return lines.stream().map(Text::printable).toList();
   }
 
-  private List<String> text(Output found) {
-    if (found.points() == 0) {
+  private List<String> text(Output output) {
+    AcceptBackupResponse found = output.found();
+    if (found.getPointCount() == 0) {
       return List.of("no other copy of this cluster has written. Nothing changed.");
     }
     List<String> lines = new ArrayList<>(describe(found));
-    lines.add(found.accepted() ? "accepted: old objects are deleted again" : "Nothing changed.");
+    lines.add(output.accepted() ? "accepted: old objects are deleted again" : "Nothing changed.");
     return lines;
   }
 }

@@ -6,7 +6,9 @@ import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Json;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.proto.v1.BackupPoint;
 import java.time.Duration;
+import java.time.Instant;
 import picocli.CommandLine.Command;
 
 /** {@code flotilla backup now}. */
@@ -14,7 +16,7 @@ import picocli.CommandLine.Command;
 @Examples(
     value = {"flotilla backup now", "flotilla backup now --timeout 1h -o json"},
     seeAlso = {"flotilla backup status", "flotilla backup verify"})
-final class BackupNowCommand extends ClusterAction<PointOutput> {
+final class BackupNowCommand extends ClusterAction<BackupPoint> {
 
   @Override
   protected String intent() {
@@ -28,11 +30,11 @@ final class BackupNowCommand extends ClusterAction<PointOutput> {
 
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) {
-    PointOutput point = PointOutput.of(client.admin().backups().backUpNow(timeout()));
+    BackupPoint point = client.admin().backups().backUpNow(timeout());
     printer.one(
         point,
         "all that was acknowledged before this command is restorable. For this state: --at "
-            + Json.time(point.ended()));
+            + Json.time(Instant.ofEpochMilli(point.getEndedUnixMs())));
     return ExitCode.DONE;
   }
 }

@@ -7,9 +7,8 @@ import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
-import io.flotilla.client.BackupStatus;
-import io.flotilla.client.Backups;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.proto.v1.Backup;
 import io.flotilla.text.DisplayFormat;
 import java.io.IOException;
 import java.time.Duration;
@@ -31,7 +30,7 @@ import picocli.CommandLine.Parameters;
       "flotilla backup start /mnt/backup --keep 30d --interval 1m"
     },
     seeAlso = {"flotilla backup status", "flotilla topic restore"})
-final class BackupStartCommand extends ClusterAction<StatusOutput> {
+final class BackupStartCommand extends ClusterAction<Backup> {
 
   @Parameters(
       paramLabel = "URL",
@@ -76,26 +75,30 @@ final class BackupStartCommand extends ClusterAction<StatusOutput> {
     if (keep != null && !yes) {
       confirm(keep, client.admin().backups().describe(), printer.terminal());
     }
-    Backups.Started started = client.admin().backups().start(url, keep, interval);
-    started.warnings().forEach(one -> printer.terminal().note("warning: " + Text.printable(one)));
-    StatusOutput status = StatusOutput.of(started.status());
+    var started = client.admin().backups().start(url, keep, interval);
+    started
+        .getWarningsList()
+        .forEach(one -> printer.terminal().note("warning: " + Text.printable(one)));
+    Backup status = started.getBackup();
+    var text = new BackupText(status, utc());
     printer.one(
         status,
-        "backing up to " + Text.printable(status.url()) + ": " + status.settings(),
-        status.nextKeepMs() == 0
+        "backing up to " + Text.printable(status.getUrl()) + ": " + text.settings(),
+        status.getNextKeepMs() == 0
             ? "Next: flotilla backup status"
-            : "The window " + status.shrinking(utc()));
+            : "The window " + text.shrinking());
     return ExitCode.DONE;
   }
 
-  private void confirm(Duration wanted, BackupStatus now, Terminal terminal) throws IOException {
-    if (wanted.compareTo(now.keep()) < 0) {
+  private void confirm(Duration wanted, Backup now, Terminal terminal) throws IOException {
+    Duration window = Duration.ofMillis(now.getKeepMs());
+    if (wanted.compareTo(window) < 0) {
       terminal.note(
           "This shortens the window from %s to %s. Older points will be deleted for good,"
-              .formatted(DisplayFormat.span(now.keep()), DisplayFormat.span(wanted)));
+              .formatted(DisplayFormat.span(window), DisplayFormat.span(wanted)));
       terminal.note(
           "with the topics and events that were deleted before "
-              + Text.time(now.clock().minus(wanted), utc())
+              + Text.time(now.getClockUnixMs() - wanted.toMillis(), utc())
               + ".");
       TypedName sure = new TypedName("the window", "shorten", "shorten", "changed");
       sure.requireTerminal(terminal);

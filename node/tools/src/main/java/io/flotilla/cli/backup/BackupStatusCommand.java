@@ -4,6 +4,7 @@ import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.WatchableAction;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.proto.v1.Backup;
 import picocli.CommandLine.Command;
 
 /** {@code flotilla backup status}. */
@@ -15,7 +16,7 @@ import picocli.CommandLine.Command;
 @Examples(
     value = {"flotilla backup status", "flotilla backup status -o json"},
     seeAlso = {"flotilla backup list", "flotilla doctor"})
-final class BackupStatusCommand extends WatchableAction<StatusOutput> {
+final class BackupStatusCommand extends WatchableAction<Backup> {
 
   @Override
   protected String intent() {
@@ -24,6 +25,7 @@ final class BackupStatusCommand extends WatchableAction<StatusOutput> {
 
   @Override
   protected void queryAndPrint(FlotillaClient client, Printer printer) {
-    printer.one(StatusOutput.of(client.admin().backups().describe()), status -> status.text(utc()));
+    printer.one(
+        client.admin().backups().describe(), status -> new BackupText(status, utc()).lines());
   }
 }

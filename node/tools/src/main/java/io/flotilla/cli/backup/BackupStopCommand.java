@@ -6,6 +6,7 @@ import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.proto.v1.Backup;
 import picocli.CommandLine.Command;
 
 /** {@code flotilla backup stop}. */
@@ -17,7 +18,7 @@ import picocli.CommandLine.Command;
 @Examples(
     value = {"flotilla backup stop", "flotilla backup stop -o json"},
     seeAlso = {"flotilla backup start", "flotilla backup list"})
-final class BackupStopCommand extends ClusterAction<StatusOutput> {
+final class BackupStopCommand extends ClusterAction<Backup> {
 
   @Override
   protected String intent() {
@@ -26,13 +27,13 @@ final class BackupStopCommand extends ClusterAction<StatusOutput> {
 
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) {
-    StatusOutput status = StatusOutput.of(client.admin().backups().stop());
+    Backup status = client.admin().backups().stop();
     printer.one(
         status,
-        status.url().isEmpty()
+        status.getUrl().isEmpty()
             ? "there is no backup. Nothing changed."
             : "the backup is stopped, so new events cannot be restored. Its objects stay in "
-                + Text.printable(status.url())
+                + Text.printable(status.getUrl())
                 + ", also beyond the window.");
     return ExitCode.DONE;
   }

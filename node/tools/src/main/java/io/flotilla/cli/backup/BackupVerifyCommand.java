@@ -6,8 +6,8 @@ import io.flotilla.cli.command.Progress;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Text;
-import io.flotilla.client.BackupVerification;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.proto.v1.VerifyBackupResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,18 +29,7 @@ import picocli.CommandLine.Parameters;
 @Examples(
     value = {"flotilla backup verify", "flotilla backup verify s3://acme/prod -o json"},
     seeAlso = {"flotilla backup list", "flotilla verify"})
-final class BackupVerifyCommand extends ClusterAction<BackupVerifyCommand.Output> {
-
-  /** The result of verifying a point. */
-  record Output(
-      String url,
-      String clusterId,
-      PointOutput point,
-      int partitions,
-      long events,
-      long bytes,
-      boolean restorable,
-      List<String> problems) {}
+final class BackupVerifyCommand extends ClusterAction<VerifyBackupResponse> {
 
   @Parameters(
       paramLabel = "URL",
@@ -64,9 +53,9 @@ final class BackupVerifyCommand extends ClusterAction<BackupVerifyCommand.Output
 
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) throws InterruptedException {
-    BackupVerification found;
+    VerifyBackupResponse found;
     try (Progress progress = new Progress(printer.terminal())) {
-      Consumer<BackupVerification> show = sofar -> progress.show(progress(sofar));
+      Consumer<VerifyBackupResponse> show = sofar -> progress.show(progress(sofar));
       found =
           BucketReading.of(
               url,
@@ -74,43 +63,33 @@ final class BackupVerifyCommand extends ClusterAction<BackupVerifyCommand.Output
               () -> client.admin().backups().verify(point.source(url), within, show),
               (server, environment) -> server.verifyBackup(environment, point.source(url), show));
     }
-    Output output =
-        new Output(
-            found.url(),
-            found.clusterId(),
-            PointOutput.of(found.point()),
-            found.partitionCount(),
-            found.events(),
-            found.bytesDone(),
-            found.problems().isEmpty(),
-            found.problems());
-    printer.one(output, this::text);
-    return output.restorable() ? ExitCode.DONE : ExitCode.NO;
+    printer.one(found, this::text);
+    return found.getProblemsList().isEmpty() ? ExitCode.DONE : ExitCode.NO;
   }
 
-  private static String progress(BackupVerification sofar) {
+  private static String progress(VerifyBackupResponse sofar) {
     return "read "
-        + Text.count(sofar.partitionsDone())
+        + Text.count(sofar.getPartitionsDone())
         + " of "
-        + Text.count(sofar.partitionCount(), "partition")
+        + Text.count(sofar.getPartitionCount(), "partition")
         + ", "
-        + Restores.share(sofar.bytesDone(), sofar.bytes());
+        + Restores.share(sofar.getBytesDone(), sofar.getBytes());
   }
 
-  private List<String> text(Output found) {
+  private List<String> text(VerifyBackupResponse found) {
     List<String> lines = new ArrayList<>();
-    lines.add("source     " + found.url() + ", cluster " + found.clusterId());
-    lines.add("point      " + found.point().text(utc()));
+    lines.add("source     " + found.getUrl() + ", cluster " + found.getClusterId());
+    lines.add("point      " + BackupText.point(found.getPoint(), utc()));
     lines.add(
         "read       "
-            + Text.count(found.partitions(), "partition")
+            + Text.count(found.getPartitionCount(), "partition")
             + ", "
-            + Text.count(found.events(), "event")
+            + Text.count(found.getEvents(), "event")
             + ", "
-            + Text.bytes(found.bytes()));
-    found.problems().forEach(problem -> lines.add("problem    " + problem));
+            + Text.bytes(found.getBytesDone()));
+    found.getProblemsList().forEach(problem -> lines.add("problem    " + problem));
     lines.add(
-        found.restorable()
+        found.getProblemsList().isEmpty()
             ? "this point can be restored"
             : "a restore of this point would lack this. It needs --partial, or another point");
     return lines.stream().map(Text::printable).toList();

@@ -5,6 +5,7 @@ import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.proto.v1.Restore;
 import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -20,7 +21,7 @@ import picocli.CommandLine.Option;
 @Examples(
     value = {"flotilla cluster promote", "flotilla cluster promote --partial"},
     seeAlso = {"flotilla cluster restore", "flotilla backup start"})
-public final class ClusterPromoteCommand extends ClusterAction<RestoreOutput> {
+public final class ClusterPromoteCommand extends ClusterAction<Restore> {
 
   @Option(
       names = "--partial",
@@ -39,8 +40,7 @@ public final class ClusterPromoteCommand extends ClusterAction<RestoreOutput> {
 
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) {
-    RestoreOutput output = RestoreOutput.of(client.admin().backups().promote(partial, timeout()));
-    printer.one(output, same -> same.text(utc()));
-    return output.exitCode();
+    Restore promoted = client.admin().backups().promote(partial, timeout());
+    return new RestoreText(promoted, utc()).print(printer);
   }
 }

@@ -5,11 +5,11 @@ import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.error.Failures;
 import io.flotilla.cli.output.Printer;
-import io.flotilla.client.ClusterRestore;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
-import io.flotilla.client.Restore;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.v1.Restore;
+import io.flotilla.proto.v1.RestoreClusterRequest;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
       "flotilla cluster restore s3://acme/prod --follow"
     },
     seeAlso = {"flotilla backup list", "flotilla cluster promote", "flotilla operation watch"})
-public final class ClusterRestoreCommand extends ClusterAction<RestoreOutput> {
+public final class ClusterRestoreCommand extends ClusterAction<Restore> {
 
   @Parameters(paramLabel = "URL", converter = UrlConverter.class, description = UrlConverter.FORMS)
   String url = "";
@@ -70,7 +70,14 @@ public final class ClusterRestoreCommand extends ClusterAction<RestoreOutput> {
 
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) throws InterruptedException {
-    var wanted = new ClusterRestore(point.source(url), how.partial, follow, usersAt, how.dryRun);
+    var wanted =
+        RestoreClusterRequest.newBuilder()
+            .setSource(point.source(url))
+            .setFollow(follow)
+            .setUsersAtUnixMs(TimeConverter.unixMs(usersAt))
+            .setPartial(how.partial)
+            .setValidateOnly(how.dryRun)
+            .build();
     Restore begun;
     try {
       begun = client.admin().backups().restoreCluster(wanted, timeout());

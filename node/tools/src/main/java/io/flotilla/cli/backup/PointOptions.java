@@ -1,7 +1,7 @@
 package io.flotilla.cli.backup;
 
 import io.flotilla.cli.error.CliException;
-import io.flotilla.client.BackupSource;
+import io.flotilla.proto.v1.BackupSource;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -33,6 +33,11 @@ final class PointOptions {
       throw CliException.usage(
           "cannot use both --at and --point", "each selects a point", "leave one out");
     }
-    return new BackupSource(url, clusterId, at, point);
+    return BackupSource.newBuilder()
+        .setUrl(url)
+        .setClusterId(clusterId)
+        .setAtUnixMs(TimeConverter.unixMs(at))
+        .setPoint(point)
+        .build();
   }
 }

@@ -3,7 +3,7 @@ package io.flotilla.cli.backup;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.Admin;
-import io.flotilla.client.Restore;
+import io.flotilla.proto.v1.Restore;
 import picocli.CommandLine.Option;
 
 /** The options that both restore commands have. Filled by the parser, then only read. */
@@ -31,11 +31,9 @@ final class RestoreOptions {
     if (!dryRun && !noWait) {
       printer
           .terminal()
-          .note(begun.id() + " has begun. Ctrl-C ends this command, not the restore.");
-      last = Restores.await(admin, begun.id(), printer.terminal());
+          .note(begun.getId() + " has begun. Ctrl-C ends this command, not the restore.");
+      last = Restores.await(admin, begun.getId(), printer.terminal());
     }
-    RestoreOutput output = RestoreOutput.of(last);
-    printer.one(output, same -> same.text(utc));
-    return output.exitCode();
+    return new RestoreText(last, utc).print(printer);
   }
 }

@@ -1,5 +1,7 @@
 package io.flotilla.cli.backup;
 
+import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_RUNNING;
+
 import io.flotilla.cli.command.Outage;
 import io.flotilla.cli.command.Progress;
 import io.flotilla.cli.error.CliException;
@@ -7,7 +9,8 @@ import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ClusterOperation;
-import io.flotilla.client.Restore;
+import io.flotilla.proto.v1.Restore;
+import io.flotilla.proto.v1.RestoreState;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -20,11 +23,11 @@ public final class Restores {
   private Restores() {}
 
   /** The state of each restore, by id. Makes no call unless one of the operations is a restore. */
-  public static Map<String, Restore.State> states(Admin admin, List<ClusterOperation> operations) {
+  public static Map<String, RestoreState> states(Admin admin, List<ClusterOperation> operations) {
     return operations.stream().noneMatch(ClusterOperation::isRestore)
         ? Map.of()
         : admin.backups().listRestores().stream()
-            .collect(Collectors.toMap(Restore::id, Restore::state));
+            .collect(Collectors.toMap(Restore::getId, Restore::getState));
   }
 
   /** Shows progress until the restore has ended or failed, or follows as a standby. */
@@ -36,18 +39,18 @@ public final class Restores {
       while (true) {
         outage.tryPoll(() -> seen.set(find(admin, id))); // The first poll succeeds or throws.
         Restore restore = Objects.requireNonNull(seen.get());
-        if (restore.state() != Restore.State.RUNNING) {
+        if (restore.getState() != RESTORE_STATE_RUNNING) {
           return restore;
         }
         progress.showAndPause(
             id
                 + ": "
-                + Text.count(restore.topicsDone())
+                + Text.count(restore.getTopicsDone())
                 + " of "
-                + Text.count(restore.topicCount(), "topic")
+                + Text.count(restore.getTopicCount(), "topic")
                 + ", "
-                + share(restore.bytesDone(), restore.bytes()),
-            restore.obstacle());
+                + share(restore.getBytesDone(), restore.getBytes()),
+            restore.getObstacle());
       }
     }
   }
@@ -61,7 +64,7 @@ public final class Restores {
 
   private static Restore find(Admin admin, String id) {
     return admin.backups().listRestores().stream()
-        .filter(one -> one.id().equals(id))
+        .filter(one -> one.getId().equals(id))
         .findFirst()
         .orElseThrow(
             () ->

@@ -1,8 +1,9 @@
 package io.flotilla.cli.backup;
 
 import io.flotilla.cli.command.PositionConverter;
-import io.flotilla.cli.output.Text;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
@@ -20,8 +21,10 @@ final class TimeConverter implements ITypeConverter<Instant> {
             () -> new TypeConversionException("\"" + text + "\" is not a time; use " + FORMS));
   }
 
-  /** Formats the end of a point. Rounds up, so that {@code --at} with this text includes it. */
-  static String ended(@Nullable Instant time, boolean utc) {
-    return Text.time(time == null ? null : time.plusMillis(999), utc);
+  /** For a request. A given time never becomes 0, which would select the newest point. */
+  static long unixMs(@Nullable Instant time) {
+    return time == null
+        ? 0
+        : Math.max(1, TimeUnit.MILLISECONDS.convert(Duration.between(Instant.EPOCH, time)));
   }
 }

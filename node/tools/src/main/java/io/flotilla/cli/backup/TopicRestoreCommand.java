@@ -8,9 +8,9 @@ import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
-import io.flotilla.client.Restore;
-import io.flotilla.client.TopicRestore;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.v1.Restore;
+import io.flotilla.proto.v1.RestoreTopicRequest;
 import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
       "flotilla topic restore orders --from s3://acme/prod --as orders-copy --dry-run"
     },
     seeAlso = {"flotilla backup list", "flotilla topic alter", "flotilla operation watch"})
-public final class TopicRestoreCommand extends ClusterAction<RestoreOutput> {
+public final class TopicRestoreCommand extends ClusterAction<Restore> {
 
   @Parameters(
       paramLabel = "NAME",
@@ -98,7 +98,14 @@ public final class TopicRestoreCommand extends ClusterAction<RestoreOutput> {
   private ExitCode restore(String name, long topicId, FlotillaClient client, Printer printer)
       throws InterruptedException {
     var wanted =
-        new TopicRestore(name, topicId, newName, point.source(url), how.partial, how.dryRun);
+        RestoreTopicRequest.newBuilder()
+            .setSource(point.source(url))
+            .setTopic(name)
+            .setTopicId(topicId)
+            .setNewName(newName)
+            .setPartial(how.partial)
+            .setValidateOnly(how.dryRun)
+            .build();
     Restore begun;
     try {
       begun = client.admin().backups().restoreTopic(wanted, timeout());

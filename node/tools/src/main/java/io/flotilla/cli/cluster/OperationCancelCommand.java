@@ -4,8 +4,8 @@ import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
+import io.flotilla.client.ClusterOperation;
 import io.flotilla.client.FlotillaClient;
-import io.flotilla.client.Restore;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -43,7 +43,7 @@ final class OperationCancelCommand extends ClusterAction<OperationCancelCommand.
     String then =
         id.equals("balance")
             ? "it pauses for partitions.balance-after, or until flotilla cluster balance"
-            : id.startsWith(Restore.ID_PREFIX)
+            : id.startsWith(ClusterOperation.RESTORE_PREFIX)
                 ? "its unfinished topics are deleted"
                 : "the node accepts replicas again";
     printer.one(new Output(id), id + " is cancelled: " + then);

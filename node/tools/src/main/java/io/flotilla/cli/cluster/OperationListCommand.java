@@ -1,5 +1,8 @@
 package io.flotilla.cli.cluster;
 
+import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_FAILED;
+import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_FOLLOWING;
+
 import io.flotilla.cli.backup.Restores;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
@@ -9,7 +12,7 @@ import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.ClusterOperation;
 import io.flotilla.client.FlotillaClient;
-import io.flotilla.client.Restore;
+import io.flotilla.proto.v1.RestoreState;
 import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,7 +52,7 @@ final class OperationListCommand extends ClusterAction<List<OperationListCommand
       String state,
       String obstacle) {
 
-    static Row of(ClusterOperation operation, Restore.@Nullable State restore) {
+    static Row of(ClusterOperation operation, @Nullable RestoreState restore) {
       String moving = operation.isDone() ? "done" : operation.waiting() ? "waiting" : "running";
       return new Row(
           operation.id(),
@@ -57,16 +60,17 @@ final class OperationListCommand extends ClusterAction<List<OperationListCommand
           operation.raftGroups(),
           operation.replicaBytes(),
           operation.timeLeft().toMillis(),
-          restore == Restore.State.FAILED
+          restore == RESTORE_STATE_FAILED
               ? "failed"
-              : restore == Restore.State.FOLLOWING ? "following" : moving,
+              : restore == RESTORE_STATE_FOLLOWING ? "following" : moving,
           operation.obstacle());
     }
 
     String left() {
       return state.equals("following")
           ? Text.NONE
-          : Text.count(raftGroups, id.startsWith(Restore.ID_PREFIX) ? "topic" : "Raft group");
+          : Text.count(
+              raftGroups, id.startsWith(ClusterOperation.RESTORE_PREFIX) ? "topic" : "Raft group");
     }
   }
 
@@ -78,7 +82,7 @@ final class OperationListCommand extends ClusterAction<List<OperationListCommand
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) {
     List<ClusterOperation> operations = client.admin().listOperations();
-    Map<String, Restore.State> restores = Restores.states(client.admin(), operations);
+    Map<String, RestoreState> restores = Restores.states(client.admin(), operations);
     List<Row> rows = operations.stream().map(one -> Row.of(one, restores.get(one.id()))).toList();
     printer.list(rows, all -> text(all, printer.wide()));
     return ExitCode.DONE;

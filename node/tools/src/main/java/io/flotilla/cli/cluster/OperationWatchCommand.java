@@ -1,6 +1,8 @@
 package io.flotilla.cli.cluster;
 
-import io.flotilla.cli.backup.RestoreOutput;
+import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_FOLLOWING;
+
+import io.flotilla.cli.backup.RestoreText;
 import io.flotilla.cli.backup.Restores;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
@@ -11,7 +13,7 @@ import io.flotilla.cli.output.Printer;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ClusterOperation;
 import io.flotilla.client.FlotillaClient;
-import io.flotilla.client.Restore;
+import io.flotilla.proto.v1.RestoreState;
 import io.flotilla.text.DisplayFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -49,12 +51,11 @@ final class OperationWatchCommand extends ClusterAction<OperationWatchCommand.Ou
 
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) throws InterruptedException {
-    if (id != null && id.startsWith(Restore.ID_PREFIX)) {
-      RestoreOutput result =
-          RestoreOutput.of(Restores.await(client.admin(), id, printer.terminal()));
+    if (id != null && id.startsWith(ClusterOperation.RESTORE_PREFIX)) {
+      var result = new RestoreText(Restores.await(client.admin(), id, printer.terminal()), utc());
       ExitCode code = result.exitCode();
       printer.one(
-          new Output(code == ExitCode.DONE ? List.of(id) : List.of()), any -> result.text(utc()));
+          new Output(code == ExitCode.DONE ? List.of(id) : List.of()), any -> result.lines());
       return code;
     }
     List<ClusterOperation> all = operations(client.admin());
@@ -99,8 +100,8 @@ final class OperationWatchCommand extends ClusterAction<OperationWatchCommand.Ou
   /** Leaves out a standby that follows, because it never ends by itself. */
   private static List<ClusterOperation> operations(Admin admin) {
     List<ClusterOperation> all = admin.listOperations();
-    Map<String, Restore.State> restores = Restores.states(admin, all);
-    return all.stream().filter(one -> restores.get(one.id()) != Restore.State.FOLLOWING).toList();
+    Map<String, RestoreState> restores = Restores.states(admin, all);
+    return all.stream().filter(one -> restores.get(one.id()) != RESTORE_STATE_FOLLOWING).toList();
   }
 
   private static List<String> ids(List<ClusterOperation> operations) {

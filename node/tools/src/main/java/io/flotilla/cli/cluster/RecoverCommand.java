@@ -9,10 +9,10 @@ import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
-import io.flotilla.client.BackupStatus;
 import io.flotilla.client.ClusterRecovery;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
+import io.flotilla.proto.v1.Backup;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -123,20 +123,22 @@ final class RecoverCommand extends ClusterAction<RecoverCommand.Output> {
     Instant now = Instant.now();
     String intro = "If the cluster has a backup, that may have more events.";
     if (plan.metadataNode() == null) { // Otherwise nobody knows the status.
-      BackupStatus status;
+      Backup status;
       try {
         status = client.admin().backups().describe();
       } catch (FlotillaClientException noBackupOrNoRight) {
         return List.of();
       }
-      if (status.url().isEmpty()) {
+      if (status.getUrl().isEmpty()) {
         return List.of();
       }
-      now = status.clock();
-      Instant whole = status.restorableTo();
+      now = Instant.ofEpochMilli(status.getClockUnixMs());
+      long whole = status.getRestorableToUnixMs();
       intro =
           "The backup may have more events"
-              + (whole == null ? "." : ": it has all up to " + Json.time(whole) + ".");
+              + (whole == 0
+                  ? "."
+                  : ": it has all up to " + Json.time(Instant.ofEpochMilli(whole)) + ".");
     }
     String at = Json.time(now);
     List<String> lines =

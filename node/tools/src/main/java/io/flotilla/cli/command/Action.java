@@ -15,7 +15,8 @@ import picocli.CommandLine.Command;
  * The base class of executable commands. It rejects unsupported formats. A subclass only declares
  * the type of its output and produces it. Confined to the main thread.
  *
- * @param <O> the JSON output: a record, or a list of records. A test pins its fields
+ * @param <O> the JSON output: a record, a list of records, or a message of the protocol. A test
+ *     pins its fields
  */
 @Command
 public abstract class Action<O> {

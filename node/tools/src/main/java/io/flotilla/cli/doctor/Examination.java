@@ -2,7 +2,6 @@ package io.flotilla.cli.doctor;
 
 import io.flotilla.client.Admin;
 import io.flotilla.client.ClusterDescription;
-import io.flotilla.client.FailingEvent;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.GroupDescription;
@@ -10,7 +9,6 @@ import io.flotilla.client.NodeDescription;
 import io.flotilla.client.NodeDescription.KafkaAddress;
 import io.flotilla.client.ServerAttempt;
 import io.flotilla.client.ServerAttempt.Reached;
-import io.flotilla.client.WorkCounts;
 import io.flotilla.doctor.BackupChecks;
 import io.flotilla.doctor.BackupEvidence;
 import io.flotilla.doctor.Check;
@@ -19,6 +17,8 @@ import io.flotilla.doctor.WorkChecks;
 import io.flotilla.doctor.WorkEvidence;
 import io.flotilla.doctor.WorkText;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.v1.FailingEvent;
+import io.flotilla.proto.v1.WorkCounts;
 import io.flotilla.sampler.BackupSampler;
 import io.flotilla.task.TaskThread;
 import io.flotilla.text.DisplayFormat;
@@ -160,7 +160,7 @@ final class Examination {
     for (GroupDescription group : groups) {
       // Without a leader, each listing would wait for its timeout.
       boolean led = group.partitions().stream().allMatch(one -> one.progress() != null);
-      if (led && WorkText.sum(group, WorkCounts::parked) > 0) {
+      if (led && WorkText.sum(group, WorkCounts::getParkedEvents) > 0) {
         failing.put(group.name(), FailingSample.take(admin, group).events());
       }
     }

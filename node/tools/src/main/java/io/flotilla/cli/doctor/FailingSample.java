@@ -1,11 +1,11 @@
 package io.flotilla.cli.doctor;
 
 import io.flotilla.client.Admin;
-import io.flotilla.client.FailingEvent;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.GroupDescription;
-import io.flotilla.client.WorkCounts;
 import io.flotilla.doctor.WorkText;
+import io.flotilla.proto.v1.FailingEvent;
+import io.flotilla.proto.v1.WorkCounts;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +22,7 @@ record FailingSample(List<FailingEvent> events, @Nullable String problem) {
 
   /** Blocks. Asks only if the description counts failing events. */
   static FailingSample take(Admin admin, GroupDescription group) {
-    if (WorkText.sum(group, WorkCounts::failing) == 0) {
+    if (WorkText.sum(group, WorkCounts::getFailingEvents) == 0) {
       return NONE;
     }
     try {

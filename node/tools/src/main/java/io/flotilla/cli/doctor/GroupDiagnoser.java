@@ -2,11 +2,9 @@ package io.flotilla.cli.doctor;
 
 import io.flotilla.cli.doctor.GroupCase.PartitionRow;
 import io.flotilla.cli.output.Text;
-import io.flotilla.client.FailingEvent;
 import io.flotilla.client.GroupChange;
 import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
-import io.flotilla.client.WorkCounts;
 import io.flotilla.doctor.Check;
 import io.flotilla.doctor.GroupCheck;
 import io.flotilla.doctor.GroupDiagnosis;
@@ -14,6 +12,9 @@ import io.flotilla.doctor.LagStatus;
 import io.flotilla.doctor.PartitionLag;
 import io.flotilla.doctor.Verdict;
 import io.flotilla.doctor.WorkText;
+import io.flotilla.proto.v1.FailingEvent;
+import io.flotilla.proto.v1.FailingState;
+import io.flotilla.proto.v1.WorkCounts;
 import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
 import java.time.Instant;
@@ -93,7 +94,7 @@ final class GroupDiagnoser {
                         WorkText.because(group, event, time),
                         WorkText.hint(group, event),
                         "")));
-    long more = WorkText.sum(group, WorkCounts::failing) - reasons.size();
+    long more = WorkText.sum(group, WorkCounts::getFailingEvents) - reasons.size();
     if (more > 0 && !reasons.isEmpty()) {
       reasons.add(new Reason(cause, WorkText.eventsAre(more) + " failing as well", list, ""));
     }
@@ -101,7 +102,8 @@ final class GroupDiagnoser {
   }
 
   private static boolean needsOperator(FailingEvent event) {
-    return event.state() == FailingEvent.State.PARKED || !event.deadLetterError().isEmpty();
+    return event.getState() == FailingState.FAILING_STATE_PARKED
+        || !event.getDeadLetterError().isEmpty();
   }
 
   private String where() {

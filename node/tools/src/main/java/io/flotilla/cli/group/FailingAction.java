@@ -6,8 +6,9 @@ import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.Admin;
-import io.flotilla.client.FailingSelection;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.proto.types.v1.PartitionOffset;
+import io.flotilla.proto.v1.FailingSelection;
 import io.flotilla.text.DisplayFormat;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -84,23 +85,28 @@ abstract class FailingAction extends ClusterAction<FailingAction.Output> {
           "give a topic and events, such as orders 2@17, or --all-parked");
     }
     FailingSelection selection =
-        allParked
-            ? FailingSelection.parkedIn(topic)
-            : FailingSelection.of(topic, events.stream().map(this::at).distinct().toList());
+        FailingSelection.newBuilder()
+            .setTopic(topic)
+            .setAllParked(allParked)
+            .addAllEvents(events.stream().map(this::at).distinct().toList())
+            .build();
     long changed = change(client.admin(), selection, printer.terminal());
-    long unchanged = Math.max(0, selection.events().size() - changed);
+    long unchanged = Math.max(0, selection.getEventsCount() - changed);
     printer.one(new Output(name, changed, unchanged), this::text);
     return unchanged == 0 ? ExitCode.DONE : ExitCode.NO;
   }
 
-  private FailingSelection.At at(String event) {
+  private PartitionOffset at(String event) {
     Matcher at = EVENT.matcher(event);
     if (!at.matches()) {
       throw cannot(
           "\"" + Text.printable(event) + "\" is not an event",
           "give PARTITION@OFFSET, as flotilla group failing shows it: 2@17");
     }
-    return new FailingSelection.At(Integer.parseInt(at.group(1)), Long.parseLong(at.group(2)));
+    return PartitionOffset.newBuilder()
+        .setPartition(Integer.parseInt(at.group(1)))
+        .setOffset(Long.parseLong(at.group(2)))
+        .build();
   }
 
   private List<String> text(Output reply) {

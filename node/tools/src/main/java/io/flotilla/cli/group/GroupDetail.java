@@ -7,8 +7,8 @@ import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
 import io.flotilla.client.TopicPartition;
-import io.flotilla.client.WorkCounts;
 import io.flotilla.doctor.GroupText;
+import io.flotilla.proto.v1.WorkCounts;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -48,22 +48,7 @@ record GroupDetail(
       @Nullable Long catchUpMs,
       boolean fallingBehind,
       @Nullable String problem,
-      @Nullable WorkRow work) {}
-
-  /**
-   * A work group's events in a partition. Its committed offset is its first open event, its lag in
-   * events counts the open ones, and its lag in time leaves out parked keys.
-   */
-  record WorkRow(
-      int leased,
-      int failing,
-      int parked,
-      long deadLettered,
-      long skipped,
-      long expired,
-      long superseded,
-      @Nullable Instant oldestOpen,
-      @Nullable String obstacle) {}
+      @Nullable WorkCounts work) {}
 
   boolean isWork() {
     return !kind.equals(GroupText.word(GroupDescription.Kind.CONSUMER));
@@ -133,22 +118,7 @@ record GroupDetail(
         catchUp == null ? null : catchUp.toMillis(),
         progress != null && progress.fallingBehind(),
         progress == null ? one.problem() : null,
-        work(one.work()));
-  }
-
-  private static @Nullable WorkRow work(@Nullable WorkCounts one) {
-    return one == null
-        ? null
-        : new WorkRow(
-            one.leased(),
-            one.failing(),
-            one.parked(),
-            one.deadLettered(),
-            one.skipped(),
-            one.expired(),
-            one.superseded(),
-            one.oldestOpen(),
-            Strings.emptyToNull(one.obstacle()));
+        one.work());
   }
 
   private static MemberRow member(GroupMemberDescription one) {

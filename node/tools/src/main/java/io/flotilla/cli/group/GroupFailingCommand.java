@@ -5,14 +5,14 @@ import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.WatchableAction;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
-import io.flotilla.client.FailingEvent;
 import io.flotilla.client.FlotillaClient;
-import io.flotilla.doctor.GroupText;
 import io.flotilla.doctor.WorkText;
+import io.flotilla.proto.v1.FailingEvent;
 import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -108,15 +108,17 @@ final class GroupFailingCommand extends WatchableAction<List<GroupFailingCommand
 
   private static Row row(FailingEvent event) {
     return new Row(
-        event.partition().topic(),
-        event.partition().partition(),
-        event.offset(),
+        event.getTopic(),
+        event.getPartition(),
+        event.getOffset(),
         WorkText.key(event),
-        GroupText.word(event.state()),
-        event.deliveryAttempts(),
-        event.failedAttempts(),
-        event.nextAttempt(),
-        event.reason(),
-        Strings.emptyToNull(event.deadLetterError()));
+        WorkText.state(event).toLowerCase(Locale.ROOT),
+        event.getDeliveryAttempts(),
+        event.getFailedAttempts(),
+        event.getNextAttemptUnixMs() == 0
+            ? null
+            : Instant.ofEpochMilli(event.getNextAttemptUnixMs()),
+        event.getReason(),
+        Strings.emptyToNull(event.getDeadLetterError()));
   }
 }

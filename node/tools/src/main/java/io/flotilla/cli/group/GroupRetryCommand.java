@@ -3,7 +3,7 @@ package io.flotilla.cli.group;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.client.Admin;
-import io.flotilla.client.FailingSelection;
+import io.flotilla.proto.v1.FailingSelection;
 
 /** {@code flotilla group retry GROUP TOPIC EVENT...}. Nothing is lost, so it does not ask. */
 @Examples(

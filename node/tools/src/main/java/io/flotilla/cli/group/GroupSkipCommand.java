@@ -5,9 +5,9 @@ import io.flotilla.cli.command.TypedName;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.Admin;
-import io.flotilla.client.FailingSelection;
 import io.flotilla.client.GroupPartitionDescription;
-import io.flotilla.client.WorkCounts;
+import io.flotilla.proto.v1.FailingSelection;
+import io.flotilla.proto.v1.WorkCounts;
 import java.io.IOException;
 import java.util.Objects;
 import picocli.CommandLine.Option;
@@ -45,7 +45,7 @@ final class GroupSkipCommand extends FailingAction {
                   name,
                   allParked
                       ? parked(admin)
-                      : Text.count(selection.events().size(), "event") + " of " + topic));
+                      : Text.count(selection.getEventsCount(), "event") + " of " + topic));
       sure.ask(terminal, () -> topic.isEmpty() ? 0 : admin.describeTopic(topic).topicId());
     }
     return admin.workGroups().skip(name, selection);
@@ -57,7 +57,7 @@ final class GroupSkipCommand extends FailingAction {
             .filter(one -> topic.isEmpty() || one.partition().topic().equals(topic))
             .map(GroupPartitionDescription::work)
             .filter(Objects::nonNull)
-            .mapToLong(WorkCounts::parked)
+            .mapToLong(WorkCounts::getParkedEvents)
             .sum();
     return "the events that are parked when you answer (now " + Text.count(count) + ")";
   }

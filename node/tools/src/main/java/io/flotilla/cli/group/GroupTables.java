@@ -3,9 +3,9 @@ package io.flotilla.cli.group;
 import io.flotilla.cli.group.GroupDetail.ChangeRow;
 import io.flotilla.cli.group.GroupDetail.MemberRow;
 import io.flotilla.cli.group.GroupDetail.PartitionRow;
-import io.flotilla.cli.group.GroupDetail.WorkRow;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
+import io.flotilla.proto.v1.WorkCounts;
 import io.flotilla.text.DisplayFormat;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,20 +62,21 @@ record GroupTables(boolean utc, boolean wide) {
   }
 
   private static List<String> workSummary(GroupDetail group) {
-    List<WorkRow> counts =
+    List<WorkCounts> counts =
         group.partitions().stream().map(PartitionRow::work).filter(Objects::nonNull).toList();
-    Function<ToLongFunction<WorkRow>, String> sum =
+    Function<ToLongFunction<WorkCounts>, String> sum =
         count -> Text.count(counts.stream().mapToLong(count).sum());
     List<String> lines = new ArrayList<>();
     lines.add(
         "%s group: %s dead-lettered, %s skipped, %s expired, %s superseded"
             .formatted(
                 group.kind().replace('_', ' '),
-                sum.apply(WorkRow::deadLettered),
-                sum.apply(WorkRow::skipped),
-                sum.apply(WorkRow::expired),
-                sum.apply(WorkRow::superseded)));
-    if (counts.stream().anyMatch(one -> one.failing() > 0 || one.obstacle() != null)) {
+                sum.apply(WorkCounts::getDeadLetteredEvents),
+                sum.apply(WorkCounts::getSkippedEvents),
+                sum.apply(WorkCounts::getExpiredEvents),
+                sum.apply(WorkCounts::getSupersededEvents)));
+    if (counts.stream()
+        .anyMatch(one -> one.getFailingEvents() > 0 || !one.getObstacle().isEmpty())) {
       lines.add("Next: flotilla explain group " + DisplayFormat.shellWord(group.name()));
     }
     return lines;
@@ -87,21 +88,21 @@ record GroupTables(boolean utc, boolean wide) {
         .number("PARTITION", PartitionRow::partition)
         .number("END", PartitionRow::end)
         .number("OPEN", row -> row.unread() ? "not read" : row.lagEvents())
-        .number("LEASED", ofWork(WorkRow::leased))
-        .number("FAILING", ofWork(WorkRow::failing))
-        .number("PARKED", ofWork(WorkRow::parked))
+        .number("LEASED", ofWork(WorkCounts::getLeasedEvents))
+        .number("FAILING", ofWork(WorkCounts::getFailingEvents))
+        .number("PARKED", ofWork(WorkCounts::getParkedEvents))
         .number("LAG S", row -> Text.seconds(row.lagMs()))
         .number("EVENTS/S", row -> Text.rate(row.consumedPerSecond()))
         .wideNumber("PUBLISHED/S", row -> Text.rate(row.publishedPerSecond()))
         .wideNumber("FIRST OPEN", PartitionRow::committed)
-        .wideText("OPEN SINCE", ofWork(work -> Text.time(work.oldestOpen(), utc)))
-        .wideText("OBSTACLE", ofWork(WorkRow::obstacle))
+        .wideText("OPEN SINCE", ofWork(work -> Text.time(work.getOldestOpenUnixMs(), utc)))
+        .wideText("OBSTACLE", ofWork(WorkCounts::getObstacle))
         .wideText("PROBLEM", PartitionRow::problem);
   }
 
-  private static Table.Cell<PartitionRow> ofWork(Table.Cell<WorkRow> cell) {
+  private static Table.Cell<PartitionRow> ofWork(Table.Cell<WorkCounts> cell) {
     return row -> {
-      WorkRow work = row.work();
+      WorkCounts work = row.work();
       return work == null ? null : cell.of(work);
     };
   }

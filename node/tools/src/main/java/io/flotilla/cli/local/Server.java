@@ -1,10 +1,10 @@
 package io.flotilla.cli.local;
 
 import io.flotilla.cli.error.CliException;
-import io.flotilla.client.BackupList;
-import io.flotilla.client.BackupSource;
-import io.flotilla.client.BackupVerification;
 import io.flotilla.proto.types.v1.StoredBatch;
+import io.flotilla.proto.v1.BackupSource;
+import io.flotilla.proto.v1.ListBackupsResponse;
+import io.flotilla.proto.v1.VerifyBackupResponse;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -60,11 +60,11 @@ public interface Server {
       Path dir, String topic, IntPredicate chosen, ObjIntConsumer<StoredBatch> batches);
 
   /** Lists backups without a cluster. The environment has the settings for S3. */
-  BackupList listBackups(Map<String, String> environment, String url, String prefix);
+  ListBackupsResponse listBackups(Map<String, String> environment, String url, String prefix);
 
   /** Verifies a backup likewise. */
-  BackupVerification verifyBackup(
-      Map<String, String> environment, BackupSource source, Consumer<BackupVerification> progress)
+  VerifyBackupResponse verifyBackup(
+      Map<String, String> environment, BackupSource source, Consumer<VerifyBackupResponse> progress)
       throws InterruptedException;
 
   /** An operation on a data folder. */

@@ -5,6 +5,9 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.util.DefaultIndenter;
 import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
 import com.google.common.base.CaseFormat;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -15,13 +18,14 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Writes records as JSON: a component becomes a field in snake case, an absent value {@code null},
- * a time RFC 3339 in UTC. It uses reflection instead of a data-binding library, because every
- * loaded class adds to the startup time. Stateless.
+ * a time RFC 3339 in UTC. Messages of the protocol are written likewise. It uses reflection instead
+ * of a data-binding library, because every loaded class adds to the startup time. Stateless.
  */
 public final class Json {
 
@@ -93,6 +97,14 @@ public final class Json {
       generator.writeEndObject();
     } else if (value instanceof Record record) {
       writeRecord(generator, record);
+    } else if (value instanceof Message message) {
+      writeMessage(generator, message);
+    } else if (value instanceof EnumValueDescriptor constant) {
+      String type =
+          CaseFormat.UPPER_CAMEL.to(CaseFormat.UPPER_UNDERSCORE, constant.getType().getName());
+      String word =
+          constant.getIndex() > 0 ? constant.getName().replace(type + "_", "") : "unknown";
+      generator.writeString(word.toLowerCase(Locale.ROOT));
     } else {
       throw new IllegalArgumentException("no JSON form for " + value.getClass());
     }
@@ -105,6 +117,24 @@ public final class Json {
       writeValue(generator, valueOf(record, component));
     }
     generator.writeEndObject();
+  }
+
+  private static void writeMessage(JsonGenerator generator, Message message) throws IOException {
+    generator.writeStartObject();
+    for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+      generator.writeFieldName(fieldName(field));
+      Object value = message.getField(field);
+      if ((field.hasPresence() || isTime(field)) && !message.hasField(field)) {
+        generator.writeNull();
+      } else {
+        writeValue(generator, isTime(field) ? Instant.ofEpochMilli((Long) value) : value);
+      }
+    }
+    generator.writeEndObject();
+  }
+
+  static boolean isTime(FieldDescriptor field) {
+    return field.getName().endsWith("_unix_ms");
   }
 
   private static @Nullable Object valueOf(Record record, RecordComponent component) {
@@ -120,5 +150,10 @@ public final class Json {
   /** {@code logStart} becomes {@code log_start}. */
   static String fieldName(String component) {
     return CaseFormat.LOWER_CAMEL.to(CaseFormat.LOWER_UNDERSCORE, component);
+  }
+
+  /** {@code started_unix_ms} becomes {@code started_time}. */
+  static String fieldName(FieldDescriptor field) {
+    return field.getName().replace("_unix_ms", "_time");
   }
 }

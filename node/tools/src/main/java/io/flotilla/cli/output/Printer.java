@@ -43,8 +43,8 @@ public final class Printer {
     }
   }
 
-  /** Prints one record, using the function for text output. */
-  public <R extends Record> void one(R reply, Function<R, List<String>> text) {
+  /** Prints one record or message, using the function for text output. */
+  public <R> void one(R reply, Function<R, List<String>> text) {
     switch (format.kind()) {
       case JSON -> terminal.line(Json.pretty(reply));
       case NDJSON -> terminal.line(Json.line(reply));
@@ -54,7 +54,7 @@ public final class Printer {
   }
 
   /** Prints one record, or these lines as text output. */
-  public void one(Record reply, String... lines) {
+  public void one(Object reply, String... lines) {
     one(reply, same -> List.of(lines));
   }
 

@@ -55,6 +55,11 @@ public final class Text {
     return perSecond == null ? NONE : count(Math.round(perSecond));
   }
 
+  /** Formats a time of the protocol, where 0 means none. */
+  public static String time(long unixMs, boolean utc) {
+    return unixMs == 0 ? NONE : time(Instant.ofEpochMilli(unixMs), utc);
+  }
+
   /** Formats a time to the second, with its zone; {@link #NONE} if there is no time. */
   public static String time(@Nullable Instant instant, boolean utc) {
     if (instant == null) {

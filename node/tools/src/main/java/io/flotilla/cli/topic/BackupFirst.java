@@ -31,13 +31,13 @@ final class BackupFirst {
 
   /** Before the question: an operator who once started a backup may rely on it. */
   static void warnIfStopped(Admin admin, Terminal terminal, boolean utc) {
-    Instant stopped;
+    long stopped;
     try {
-      stopped = admin.backups().describe().stopped();
+      stopped = admin.backups().describe().getStoppedUnixMs();
     } catch (FlotillaClientException noBackupOrNoRight) {
       return;
     }
-    if (stopped != null) {
+    if (stopped != 0) {
       terminal.note(
           "warning: the backup is stopped, so events since "
               + Text.time(stopped, utc)

@@ -1,5 +1,7 @@
 package io.flotilla.cli.topic;
 
+import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_FOLLOWING;
+
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.WatchableAction;
 import io.flotilla.cli.output.Printer;
@@ -11,7 +13,6 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.FlotillaClientException.Kind;
 import io.flotilla.client.PartitionDescription;
-import io.flotilla.client.Restore;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -70,7 +71,8 @@ final class TopicDescribeCommand extends WatchableAction<TopicDetail> {
           || admin.backups().listRestores().stream()
               .anyMatch(
                   one ->
-                      one.id().equals(topic.restore()) && one.state() == Restore.State.FOLLOWING);
+                      one.getId().equals(topic.restore())
+                          && one.getState() == RESTORE_STATE_FOLLOWING);
     } catch (FlotillaClientException e) {
       if (e.reason() != ErrorReason.ERROR_REASON_PERMISSION_DENIED) {
         throw e;

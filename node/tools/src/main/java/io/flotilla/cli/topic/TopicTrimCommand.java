@@ -14,8 +14,8 @@ import io.flotilla.client.Admin;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.PartitionDescription;
-import io.flotilla.client.PartitionTrim;
 import io.flotilla.client.StartPosition;
+import io.flotilla.proto.v1.TrimPartitionResponse;
 import io.flotilla.search.OffsetRange;
 import java.io.IOException;
 import java.time.Duration;
@@ -207,17 +207,18 @@ final class TopicTrimCommand extends ClusterAction<List<TopicTrimCommand.Row>> {
     try {
       for (Row row : plan) {
         boolean skip = backup.skip || restorableAt != null;
-        PartitionTrim trim = admin.trimPartition(name, row.partition(), row.logStart(), skip);
-        restorableAt = restorableAt == null ? trim.restorableAt() : restorableAt;
+        TrimPartitionResponse trim =
+            admin.trimPartition(name, row.partition(), row.logStart(), skip);
+        restorableAt = restorableAt == null ? time(trim.getRestorableAtUnixMs()) : restorableAt;
         done.add(
             new Row(
                 row.partition(),
                 row.logStartBefore(),
-                trim.logStart(),
+                trim.getLogStartOffset(),
                 row.events(),
                 true,
                 restorableAt,
-                trim.restorableUntil()));
+                time(trim.getRestorableUntilUnixMs())));
       }
     } catch (FlotillaClientException failure) {
       if (!done.isEmpty()) {
@@ -228,6 +229,10 @@ final class TopicTrimCommand extends ClusterAction<List<TopicTrimCommand.Row>> {
       throw failure;
     }
     return done;
+  }
+
+  private static @Nullable Instant time(long unixMs) {
+    return unixMs == 0 ? null : Instant.ofEpochMilli(unixMs);
   }
 
   private void noteHowToUndo(List<Row> trimmed, Terminal terminal) {

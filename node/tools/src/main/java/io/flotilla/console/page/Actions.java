@@ -6,7 +6,6 @@ import com.google.common.primitives.Longs;
 import io.flotilla.client.Admin;
 import io.flotilla.client.Cleanup;
 import io.flotilla.client.Event;
-import io.flotilla.client.FailingSelection;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.GroupReset;
@@ -20,6 +19,7 @@ import io.flotilla.client.TopicSettings;
 import io.flotilla.client.WorkGroups;
 import io.flotilla.console.monitor.ClusterMonitor;
 import io.flotilla.console.web.Rejection;
+import io.flotilla.proto.v1.FailingSelection;
 import io.flotilla.text.DisplayFormat;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -175,7 +175,8 @@ public final class Actions {
   private Object resolve(JsonNode wish, boolean skip) {
     String group = text(wish, "group");
     boolean all = !skip && wish.path("allParked").asBoolean();
-    FailingSelection events = all ? FailingSelection.parkedIn("") : oneEvent(wish);
+    FailingSelection events =
+        all ? FailingSelection.newBuilder().setAllParked(true).build() : oneEvent(wish);
     if (skip) {
       confirmed(wish, group);
     }
@@ -192,8 +193,9 @@ public final class Actions {
 
   private static FailingSelection oneEvent(JsonNode wish) {
     int partition = integer(wish, "partition", 0, PARTITIONS_MAX);
-    var at = new FailingSelection.At(partition, number(wish, "offset"));
-    return new FailingSelection(text(wish, "topic"), number(wish, "topicId"), List.of(at), false);
+    var one = FailingSelection.newBuilder().setTopic(text(wish, "topic"));
+    one.addEventsBuilder().setPartition(partition).setOffset(number(wish, "offset"));
+    return one.setTopicId(number(wish, "topicId")).build();
   }
 
   private static long number(JsonNode wish, String field) {

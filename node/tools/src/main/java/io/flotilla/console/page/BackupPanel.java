@@ -1,13 +1,15 @@
 package io.flotilla.console.page;
 
-import io.flotilla.client.BackupStatus;
-import io.flotilla.client.Restore;
+import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_FOLLOWING;
+import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_RUNNING;
+
 import io.flotilla.doctor.BackupChecks;
 import io.flotilla.doctor.BackupEvidence;
 import io.flotilla.doctor.Check;
 import io.flotilla.doctor.Finding;
 import io.flotilla.doctor.Verdict;
-import java.time.Instant;
+import io.flotilla.proto.v1.Backup;
+import io.flotilla.proto.v1.RestoreState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -28,13 +30,13 @@ record BackupPanel(String url, long fromMs, List<Line> lines) {
    */
   record Line(String result, String text) {}
 
-  private static final Set<Restore.State> ACTIVE =
-      Set.of(Restore.State.RUNNING, Restore.State.FOLLOWING);
+  private static final Set<RestoreState> ACTIVE =
+      Set.of(RESTORE_STATE_RUNNING, RESTORE_STATE_FOLLOWING);
 
   static BackupPanel of(BackupEvidence backup, List<Finding> findings) {
-    BackupStatus status = backup.status();
-    boolean runs = status != null && status.running();
-    boolean restores = backup.restores().stream().anyMatch(one -> ACTIVE.contains(one.state()));
+    Backup status = backup.status();
+    boolean runs = status != null && status.getRunning();
+    boolean restores = backup.restores().stream().anyMatch(one -> ACTIVE.contains(one.getState()));
     List<Line> lines = new ArrayList<>();
     for (Finding one : findings) {
       boolean always = one.check() == Check.BACKUP_BEHIND;
@@ -47,7 +49,6 @@ record BackupPanel(String url, long fromMs, List<Line> lines) {
     if (status == null || !runs) {
       return new BackupPanel("", 0, lines);
     }
-    Instant from = status.restorableFrom();
-    return new BackupPanel(status.url(), from == null ? 0 : from.toEpochMilli(), lines);
+    return new BackupPanel(status.getUrl(), status.getRestorableFromUnixMs(), lines);
   }
 }

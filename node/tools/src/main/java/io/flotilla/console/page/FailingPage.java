@@ -1,11 +1,10 @@
 package io.flotilla.console.page;
 
 import io.flotilla.client.Admin;
-import io.flotilla.client.FailingEvent;
 import io.flotilla.console.web.Params;
 import io.flotilla.doctor.WorkText;
+import io.flotilla.proto.v1.FailingEvent;
 import io.flotilla.text.DisplayFormat;
-import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +25,7 @@ public record FailingPage(List<Row> rows, boolean more) {
       int partition,
       String offset,
       @Nullable String key,
-      FailingEvent.State state,
+      String state,
       int attempts,
       @Nullable Long nextMs,
       String reason,
@@ -41,17 +40,17 @@ public record FailingPage(List<Row> rows, boolean more) {
 
   private static Row row(FailingEvent event) {
     String key = WorkText.key(event);
-    Instant next = event.nextAttempt();
+    long next = event.getNextAttemptUnixMs();
     return new Row(
-        event.partition().topic(),
-        String.valueOf(event.topicId()),
-        event.partition().partition(),
-        String.valueOf(event.offset()),
+        event.getTopic(),
+        String.valueOf(event.getTopicId()),
+        event.getPartition(),
+        String.valueOf(event.getOffset()),
         key == null ? null : DisplayFormat.printable(key),
-        event.state(),
-        event.deliveryAttempts(),
-        next == null ? null : next.toEpochMilli(),
-        DisplayFormat.printable(event.reason()),
-        DisplayFormat.printable(event.deadLetterError()));
+        WorkText.state(event),
+        event.getDeliveryAttempts(),
+        next == 0 ? null : next,
+        DisplayFormat.printable(event.getReason()),
+        DisplayFormat.printable(event.getDeadLetterError()));
   }
 }

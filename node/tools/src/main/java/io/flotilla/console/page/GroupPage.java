@@ -4,12 +4,12 @@ import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
-import io.flotilla.client.WorkCounts;
 import io.flotilla.console.web.Params;
 import io.flotilla.doctor.GroupDiagnosis;
 import io.flotilla.doctor.GroupDiagnosis.Standing;
 import io.flotilla.doctor.GroupText;
 import io.flotilla.doctor.WorkText;
+import io.flotilla.proto.v1.WorkCounts;
 import io.flotilla.sampler.GroupSample;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -73,11 +73,11 @@ record GroupPage(
 
     static Totals of(GroupDescription group) {
       return new Totals(
-          WorkText.sum(group, WorkCounts::failing),
-          WorkText.sum(group, WorkCounts::parked),
-          WorkText.sum(group, WorkCounts::deadLettered),
-          WorkText.sum(group, WorkCounts::skipped),
-          WorkText.sum(group, WorkCounts::expired));
+          WorkText.sum(group, WorkCounts::getFailingEvents),
+          WorkText.sum(group, WorkCounts::getParkedEvents),
+          WorkText.sum(group, WorkCounts::getDeadLetteredEvents),
+          WorkText.sum(group, WorkCounts::getSkippedEvents),
+          WorkText.sum(group, WorkCounts::getExpiredEvents));
     }
   }
 
@@ -180,9 +180,9 @@ record GroupPage(
         progress == null ? null : progress.consumedPerSecond(),
         oldest == null ? null : oldest.toEpochMilli(),
         progress == null ? each.problem() : null,
-        work == null ? 0 : work.leased(),
-        work == null ? 0 : work.failing(),
-        work == null ? 0 : work.parked());
+        work == null ? 0 : work.getLeasedEvents(),
+        work == null ? 0 : work.getFailingEvents(),
+        work == null ? 0 : work.getParkedEvents());
   }
 
   private static MemberRow member(GroupMemberDescription each, Map<String, Long> lags) {

@@ -2,14 +2,16 @@ package io.flotilla.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.client.Assignor;
-import io.flotilla.client.FailingEvent;
 import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupDescription.State;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
 import io.flotilla.client.TopicPartition;
-import io.flotilla.client.WorkCounts;
+import io.flotilla.proto.v1.FailingEvent;
+import io.flotilla.proto.v1.FailingState;
+import io.flotilla.proto.v1.WorkCounts;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -22,7 +24,13 @@ final class WorkDiagnosisTest {
   private static final Instant NOW = Instant.parse("2026-01-01T12:00:00Z");
 
   private static WorkCounts counts(int leased, int failing, int parked, String obstacle) {
-    return new WorkCounts(leased, failing, parked, 0, 0, 0, 0, NOW.minusSeconds(900), obstacle);
+    return WorkCounts.newBuilder()
+        .setLeasedEvents(leased)
+        .setFailingEvents(failing)
+        .setParkedEvents(parked)
+        .setOldestOpenUnixMs(NOW.minusSeconds(900).toEpochMilli())
+        .setObstacle(obstacle)
+        .build();
   }
 
   /**
@@ -52,9 +60,18 @@ final class WorkDiagnosisTest {
         .diagnose(new FailingSample(List.of(failing), null));
   }
 
-  private static FailingEvent event(byte[] key, FailingEvent.State state, String copyError) {
-    return new FailingEvent(
-        ORDERS, 1, 17, key, state, 3, 3, NOW.plusSeconds(8), "no\nway", copyError);
+  private static FailingEvent event(byte[] key, FailingState state, String copyError) {
+    return FailingEvent.newBuilder()
+        .setTopic(ORDERS.topic())
+        .setPartition(ORDERS.partition())
+        .setOffset(17)
+        .setKey(ByteString.copyFrom(key))
+        .setState(state)
+        .setDeliveryAttempts(3)
+        .setNextAttemptUnixMs(NOW.plusSeconds(8).toEpochMilli())
+        .setReason("no\nway")
+        .setDeadLetterError(copyError)
+        .build();
   }
 
   @Test
@@ -75,7 +92,7 @@ final class WorkDiagnosisTest {
 
   @Test
   void aKeyThatWaitsForItsBackoffIsNotTakenForTooFewWorkers() {
-    var waiting = event(new byte[] {'a'}, FailingEvent.State.WAITING, "");
+    var waiting = event(new byte[] {'a'}, FailingState.FAILING_STATE_WAITING, "");
     GroupCase found = explain(2, 3, 40, counts(0, 1, 0, ""), waiting);
     assertThat(found.reasons()).extracting(Reason::cause).containsExactly("EventsFailing");
     assertThat(found.failing().get(0).because())
@@ -86,7 +103,7 @@ final class WorkDiagnosisTest {
 
   @Test
   void aLimitIsNamedBesideTheParkedEvents() {
-    var uncopied = event(new byte[] {-1, 0}, FailingEvent.State.DEAD_LETTERING, "denied");
+    var uncopied = event(new byte[] {-1, 0}, FailingState.FAILING_STATE_DEAD_LETTERING, "denied");
     GroupCase found = explain(2, 80, 0, counts(0, 9, 9, "too many events fail"), uncopied);
     assertThat(found.message()).isEqualTo("mailer waits for an operator; 9 events are parked");
     assertThat(found.reasons())

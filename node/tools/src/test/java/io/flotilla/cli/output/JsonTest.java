@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.reflect.TypeToken;
+import io.flotilla.proto.v1.Restore;
+import io.flotilla.proto.v1.RestoreState;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -62,5 +64,18 @@ final class JsonTest {
         .isEqualTo("date-time");
     assertThat(record.at("/properties/inner/items/properties/up_to_date/type").asText())
         .isEqualTo("boolean");
+  }
+
+  @Test
+  void aMessageHasAllItsFieldsWithReadableTimesAndEnums() {
+    var restore =
+        Restore.newBuilder()
+            .setState(RestoreState.RESTORE_STATE_DONE)
+            .setStartedUnixMs(1_000)
+            .addGaps("a");
+    assertThat(Json.line(restore.build()).replace('"', '\''))
+        .contains("'state':'done'", "'started_time':'1970-01-01T00:00:01.000Z'", "'gaps':['a']")
+        .contains("'point':null", "'reached_time':null", "'bytes':0");
+    assertThat(Json.line(restore.setStateValue(99).build())).contains("\"state\":\"unknown\"");
   }
 }

@@ -4,6 +4,7 @@ import io.flotilla.client.internal.common.Arguments;
 import io.flotilla.client.internal.common.Deadlines;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,9 +78,7 @@ public final class WorkOptions {
       throw new IllegalArgumentException(
           "a group begins at the earliest or latest event or at a time, not at an offset");
     }
-    WorkOptions copy = copy();
-    copy.from = position;
-    return copy;
+    return with(copy -> copy.from = position);
   }
 
   public StartPosition from() {
@@ -89,9 +88,7 @@ public final class WorkOptions {
   /** How many events the worker processes at a time: 1 (the default) to 5,000. */
   public WorkOptions concurrency(int events) {
     Arguments.range("concurrency", events, 1, 5_000);
-    WorkOptions copy = copy();
-    copy.concurrency = events;
-    return copy;
+    return with(copy -> copy.concurrency = events);
   }
 
   public int concurrency() {
@@ -101,9 +98,7 @@ public final class WorkOptions {
   /** True: events of one key may be processed at the same time. All workers must agree. */
   public WorkOptions unordered(boolean noOrder) {
 
-    WorkOptions copy = copy();
-    copy.unordered = noOrder;
-    return copy;
+    return with(copy -> copy.unordered = noOrder);
   }
 
   public boolean unordered() {
@@ -113,9 +108,7 @@ public final class WorkOptions {
   /** How long the handler may take for an event: 100 ms to a day. Default: 10 minutes. */
   public WorkOptions lease(Duration time) {
     between("lease", time, 100, Duration.ofDays(1));
-    WorkOptions copy = copy();
-    copy.lease = time;
-    return copy;
+    return with(copy -> copy.lease = time);
   }
 
   public Duration lease() {
@@ -125,9 +118,7 @@ public final class WorkOptions {
   /** After this many failed attempts an event is parked: 1 to 1,000,000. Default: 10. */
   public WorkOptions maxAttempts(int attempts) {
     Arguments.range("maxAttempts", attempts, 1, 1_000_000);
-    WorkOptions copy = copy();
-    copy.maxAttempts = attempts;
-    return copy;
+    return with(copy -> copy.maxAttempts = attempts);
   }
 
   public int maxAttempts() {
@@ -140,9 +131,7 @@ public final class WorkOptions {
    */
   public WorkOptions minBackoff(Duration wait) {
     between("minBackoff", wait, 1, BACKOFF_MAX);
-    WorkOptions copy = copy();
-    copy.minBackoff = wait;
-    return copy;
+    return with(copy -> copy.minBackoff = wait);
   }
 
   public Duration minBackoff() {
@@ -152,9 +141,7 @@ public final class WorkOptions {
   /** The longest wait: 1 ms to 7 days. Default: 5 minutes, or the first wait if that is longer. */
   public WorkOptions maxBackoff(Duration wait) {
     between("maxBackoff", wait, 1, BACKOFF_MAX);
-    WorkOptions copy = copy();
-    copy.maxBackoff = wait;
-    return copy;
+    return with(copy -> copy.maxBackoff = wait);
   }
 
   public Duration maxBackoff() {
@@ -170,9 +157,7 @@ public final class WorkOptions {
    */
   public WorkOptions deadLetterTopic(String topic) {
     Arguments.notNull("topic", topic);
-    WorkOptions copy = copy();
-    copy.deadLetterTopic = topic;
-    return copy;
+    return with(copy -> copy.deadLetterTopic = topic);
   }
 
   public String deadLetterTopic() {
@@ -182,9 +167,7 @@ public final class WorkOptions {
   /** How long leases outlast a lost connection: 100 ms to an hour. Default: 1.5 s. */
   public WorkOptions sessionTimeout(Duration timeout) {
     between("sessionTimeout", timeout, 100, Duration.ofHours(1));
-    WorkOptions copy = copy();
-    copy.sessionTimeout = timeout;
-    return copy;
+    return with(copy -> copy.sessionTimeout = timeout);
   }
 
   public Duration sessionTimeout() {
@@ -194,9 +177,7 @@ public final class WorkOptions {
   /** How long {@link Worker#close} waits for running handlers. Default: 30 s. */
   public WorkOptions closeTimeout(Duration timeout) {
     Arguments.duration("closeTimeout", timeout, Duration.ZERO);
-    WorkOptions copy = copy();
-    copy.closeTimeout = timeout;
-    return copy;
+    return with(copy -> copy.closeTimeout = timeout);
   }
 
   public Duration closeTimeout() {
@@ -206,9 +187,7 @@ public final class WorkOptions {
   /** A name that is shown in group descriptions. */
   public WorkOptions clientId(String name) {
     Arguments.notNull("name", name);
-    WorkOptions copy = copy();
-    copy.clientId = name;
-    return copy;
+    return with(copy -> copy.clientId = name);
   }
 
   public String clientId() {
@@ -218,16 +197,14 @@ public final class WorkOptions {
   /** Is told of confirmed acks, expired leases and missing topics. */
   public WorkOptions listener(WorkListener told) {
     Arguments.notNull("told", told);
-    WorkOptions copy = copy();
-    copy.listener = told;
-    return copy;
+    return with(copy -> copy.listener = told);
   }
 
   public WorkListener listener() {
     return listener;
   }
 
-  private WorkOptions copy() {
+  private WorkOptions with(Consumer<WorkOptions> change) {
     WorkOptions copy = new WorkOptions(group, topics);
     copy.from = from;
     copy.concurrency = concurrency;
@@ -241,6 +218,7 @@ public final class WorkOptions {
     copy.closeTimeout = closeTimeout;
     copy.clientId = clientId;
     copy.listener = listener;
+    change.accept(copy);
     return copy;
   }
 

@@ -12,7 +12,7 @@ import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupReset;
 import io.flotilla.client.LeaderMove;
 import io.flotilla.client.NewTopic;
-import io.flotilla.client.NodeDescription;
+import io.flotilla.client.NodeDescription.Mark;
 import io.flotilla.client.NodeDrain;
 import io.flotilla.client.PartitionOffsetInfo;
 import io.flotilla.client.PartitionVerification;
@@ -27,29 +27,56 @@ import io.flotilla.client.internal.common.Arguments;
 import io.flotilla.client.internal.connection.ClusterConnection;
 import io.flotilla.client.internal.connection.Topology;
 import io.flotilla.client.internal.connection.UnaryCalls;
+import io.flotilla.client.internal.connection.UnaryCalls.Repeat;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
 import io.flotilla.proto.v1.AlterTopicRequest;
+import io.flotilla.proto.v1.BalanceReplicasRequest;
+import io.flotilla.proto.v1.CancelOperationRequest;
+import io.flotilla.proto.v1.ClusterServiceGrpc;
+import io.flotilla.proto.v1.ClusterServiceGrpc.ClusterServiceBlockingStub;
 import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.CreateTopicsRequest;
+import io.flotilla.proto.v1.DeleteGroupRequest;
 import io.flotilla.proto.v1.DeleteTopicRequest;
 import io.flotilla.proto.v1.DeleteTopicsRequest;
+import io.flotilla.proto.v1.DescribeClusterRequest;
+import io.flotilla.proto.v1.DescribeGroupRequest;
 import io.flotilla.proto.v1.DescribeTopicRequest;
 import io.flotilla.proto.v1.DescribeTopicResponse;
 import io.flotilla.proto.v1.DrainNodesRequest;
+import io.flotilla.proto.v1.DrainNodesResponse;
+import io.flotilla.proto.v1.FetchOffsetsRequest;
+import io.flotilla.proto.v1.FetchOffsetsResponse;
+import io.flotilla.proto.v1.GroupAdminServiceGrpc;
+import io.flotilla.proto.v1.GroupAdminServiceGrpc.GroupAdminServiceBlockingStub;
+import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
+import io.flotilla.proto.v1.ListGroupsRequest;
+import io.flotilla.proto.v1.ListGroupsResponse;
 import io.flotilla.proto.v1.ListOffsetsRequest;
 import io.flotilla.proto.v1.ListOffsetsResponse;
+import io.flotilla.proto.v1.ListOperationsRequest;
 import io.flotilla.proto.v1.ListTopicsRequest;
 import io.flotilla.proto.v1.ListTopicsResponse;
 import io.flotilla.proto.v1.ListedOffset;
+import io.flotilla.proto.v1.MarkNodeRequest;
 import io.flotilla.proto.v1.MoveLeaderRequest;
 import io.flotilla.proto.v1.MoveLeaderResponse;
+import io.flotilla.proto.v1.RecoverClusterRequest;
+import io.flotilla.proto.v1.RemoveGroupMemberRequest;
+import io.flotilla.proto.v1.RemoveNodeRequest;
+import io.flotilla.proto.v1.ResetGroupRequest;
 import io.flotilla.proto.v1.Topic;
 import io.flotilla.proto.v1.TrimPartitionRequest;
 import io.flotilla.proto.v1.TrimPartitionResponse;
+import io.flotilla.proto.v1.UpgradeClusterRequest;
+import io.flotilla.proto.v1.UpgradeClusterResponse;
+import io.flotilla.proto.v1.VerifyPartitionRequest;
+import io.flotilla.proto.v1.VerifyPartitionResponse;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -62,15 +89,13 @@ public final class AdminCalls implements Admin {
   private final UnaryCalls unary;
   private final Topology topology;
   private final Duration timeout;
-  private final ClusterAdminCalls cluster;
-  private final GroupAdminCalls groups;
+  private final ClusterConnection connection;
 
   public AdminCalls(ClusterConnection connection, Duration timeout) {
     this.unary = connection.calls();
     this.topology = connection.topology();
     this.timeout = timeout;
-    this.cluster = new ClusterAdminCalls(unary, timeout);
-    this.groups = new GroupAdminCalls(connection, timeout);
+    this.connection = connection;
   }
 
   public Duration timeout() {
@@ -81,19 +106,17 @@ public final class AdminCalls implements Admin {
   public TopicDescription createTopic(NewTopic topic) {
     Arguments.notNull("topic", topic);
     CreateTopicRequest request = TopicWire.request(topic);
-    return Wire.topic(
-        admin(stub -> stub.createTopic(request), UnaryCalls.Repeat.IDEMPOTENT).getTopic());
+    return Wire.topic(admin(stub -> stub.createTopic(request), Repeat.IDEMPOTENT).getTopic());
   }
 
   @Override
   public List<TopicResult> createTopics(List<NewTopic> topics) {
     Arguments.notNull("topics", topics);
-    CreateTopicsRequest request =
+    var request =
         CreateTopicsRequest.newBuilder()
             .addAllTopics(topics.stream().map(TopicWire::request).toList())
             .build();
-    return TopicWire.created(
-        topics, admin(stub -> stub.createTopics(request), UnaryCalls.Repeat.IDEMPOTENT));
+    return TopicWire.created(topics, admin(stub -> stub.createTopics(request), Repeat.IDEMPOTENT));
   }
 
   @Override
@@ -102,14 +125,14 @@ public final class AdminCalls implements Admin {
     List<TopicDescription> topics = new ArrayList<>();
     String token = "";
     do {
-      ListTopicsRequest request =
+      var request =
           ListTopicsRequest.newBuilder()
               .setPageSize(PAGE_SIZE)
               .setPageToken(token)
               .setPrefix(prefix)
               .setIncludeSizes(includeSizes)
               .build();
-      ListTopicsResponse page = admin(stub -> stub.listTopics(request), UnaryCalls.Repeat.READ);
+      ListTopicsResponse page = admin(stub -> stub.listTopics(request), Repeat.READ);
       page.getTopicsList().forEach(topic -> topics.add(Wire.topic(topic)));
       token = page.getNextPageToken();
     } while (!token.isEmpty());
@@ -140,7 +163,7 @@ public final class AdminCalls implements Admin {
         unary.call(
             AdminServiceGrpc::newBlockingStub,
             stub -> stub.describeTopic(request),
-            UnaryCalls.Repeat.READ,
+            Repeat.READ,
             patience);
     topology.learn(response.getTopic());
     return response;
@@ -149,7 +172,7 @@ public final class AdminCalls implements Admin {
   @Override
   public TopicDescription alterTopic(TopicChange change) {
     Arguments.notNull("change", change);
-    AlterTopicRequest request =
+    var request =
         AlterTopicRequest.newBuilder()
             .setTopic(change.topic())
             .setSet(TopicWire.settings(change.set()))
@@ -164,8 +187,7 @@ public final class AdminCalls implements Admin {
             .setSkipBackup(change.skipBackup())
             .setAllowReorder(change.allowReorder())
             .build();
-    return Wire.topic(
-        admin(stub -> stub.alterTopic(request), UnaryCalls.Repeat.IDEMPOTENT).getTopic());
+    return Wire.topic(admin(stub -> stub.alterTopic(request), Repeat.IDEMPOTENT).getTopic());
   }
 
   @Override
@@ -177,36 +199,35 @@ public final class AdminCalls implements Admin {
   public TrimPartitionResponse trimPartition(
       String topic, int partition, long beforeOffset, boolean skipBackup) {
     Arguments.notNull("topic", topic);
-    TrimPartitionRequest request =
+    var request =
         TrimPartitionRequest.newBuilder()
             .setTopic(topic)
             .setPartition(partition)
             .setBeforeOffset(beforeOffset)
             .setSkipBackup(skipBackup)
             .build();
-    return admin(stub -> stub.trimPartition(request), UnaryCalls.Repeat.IDEMPOTENT);
+    return admin(stub -> stub.trimPartition(request), Repeat.IDEMPOTENT);
   }
 
   @Override
   public LeaderMove moveLeader(String topic, int partition, int nodeId, boolean dryRun) {
     Arguments.notNull("topic", topic);
-    MoveLeaderRequest request =
+    var request =
         MoveLeaderRequest.newBuilder()
             .setTopic(topic)
             .setPartition(partition)
             .setNodeId(nodeId)
             .setValidateOnly(dryRun)
             .build();
-    MoveLeaderResponse moved =
-        admin(stub -> stub.moveLeader(request), UnaryCalls.Repeat.IDEMPOTENT);
+    MoveLeaderResponse moved = admin(stub -> stub.moveLeader(request), Repeat.IDEMPOTENT);
     return new LeaderMove(moved.getLeads(), moved.getPartitionsList(), moved.getOtherPartitions());
   }
 
   @Override
   public long deleteTopic(String topic) {
     Arguments.notNull("topic", topic);
-    DeleteTopicRequest request = DeleteTopicRequest.newBuilder().setTopic(topic).build();
-    long id = admin(stub -> stub.deleteTopic(request), UnaryCalls.Repeat.ONCE).getTopicId();
+    var request = DeleteTopicRequest.newBuilder().setTopic(topic).build();
+    long id = admin(stub -> stub.deleteTopic(request), Repeat.ONCE).getTopicId();
     topology.forget(topic);
     return id;
   }
@@ -219,11 +240,11 @@ public final class AdminCalls implements Admin {
   @Override
   public List<TopicResult> deleteTopics(List<String> topics, boolean skipBackup) {
     Arguments.notNull("topics", topics);
-    DeleteTopicsRequest.Builder request = DeleteTopicsRequest.newBuilder();
+    var request = DeleteTopicsRequest.newBuilder();
     topics.forEach(topic -> request.addTopicsBuilder().setTopic(topic).setSkipBackup(skipBackup));
     DeleteTopicsRequest all = request.build();
     List<TopicResult> results =
-        TopicWire.deleted(topics, admin(stub -> stub.deleteTopics(all), UnaryCalls.Repeat.ONCE));
+        TopicWire.deleted(topics, admin(stub -> stub.deleteTopics(all), Repeat.ONCE));
     results.stream()
         .filter(one -> one.rejection() == null)
         .forEach(one -> topology.forget(one.name()));
@@ -237,64 +258,99 @@ public final class AdminCalls implements Admin {
 
   @Override
   public ClusterDescription describeCluster(boolean includeReplicas) {
-    return cluster.describe(includeReplicas);
+    var request = DescribeClusterRequest.newBuilder().setIncludeReplicas(includeReplicas).build();
+    return Wire.cluster(read(stub -> stub.describeCluster(request)));
   }
 
   @Override
   public ClusterRecovery recoverCluster(List<Integer> lostNodes, boolean dryRun) {
     Arguments.notNull("lostNodes", lostNodes);
-    return cluster.recover(lostNodes, dryRun);
+    var request =
+        RecoverClusterRequest.newBuilder()
+            .addAllLostNodes(lostNodes)
+            .setValidateOnly(dryRun)
+            .build();
+    return Wire.recovery(cluster(stub -> stub.recoverCluster(request)));
   }
 
   @Override
   public NodeDrain drainNodes(List<Integer> nodeIds, boolean dryRun) {
     Arguments.notNull("nodeIds", nodeIds);
-    return cluster.drain(
-        DrainNodesRequest.newBuilder().addAllNodeIds(nodeIds).setValidateOnly(dryRun));
+    return drain(DrainNodesRequest.newBuilder().addAllNodeIds(nodeIds).setValidateOnly(dryRun));
   }
 
   @Override
   public NodeDrain drainNodesAbove(int nodeId, boolean dryRun) {
-    return cluster.drain(
-        DrainNodesRequest.newBuilder().setAboveNodeId(nodeId).setValidateOnly(dryRun));
+    return drain(DrainNodesRequest.newBuilder().setAboveNodeId(nodeId).setValidateOnly(dryRun));
   }
 
   @Override
   public NodeDrain cancelDrain(List<Integer> nodeIds) {
     Arguments.notNull("nodeIds", nodeIds);
-    return cluster.drain(DrainNodesRequest.newBuilder().addAllNodeIds(nodeIds).setCancel(true));
+    return drain(DrainNodesRequest.newBuilder().addAllNodeIds(nodeIds).setCancel(true));
   }
 
   @Override
   public void removeNode(int nodeId) {
-    cluster.remove(nodeId);
+    var request = RemoveNodeRequest.newBuilder().setNodeId(nodeId).build();
+    var unused = cluster(stub -> stub.removeNode(request));
   }
 
   @Override
-  public void markNode(int nodeId, NodeDescription.Mark mark) {
+  public void markNode(int nodeId, Mark mark) {
     Arguments.notNull("mark", mark);
-    cluster.mark(nodeId, mark);
+    var request = MarkNodeRequest.newBuilder().setNodeId(nodeId);
+    if (!mark.equals(Mark.AUTO)) {
+      request.setDegraded(mark == Mark.DEGRADED);
+    }
+    var unused = cluster(stub -> stub.markNode(request.build()));
   }
 
   @Override
   public List<ReplicaMove> balanceReplicas(boolean dryRun) {
-    return cluster.balance(dryRun);
+    var request = BalanceReplicasRequest.newBuilder().setValidateOnly(dryRun).build();
+    return cluster(stub -> stub.balanceReplicas(request)).getMovesList().stream()
+        .map(
+            move ->
+                new ReplicaMove(
+                    move.getWhat(),
+                    move.getFromNodesList(),
+                    move.getToNodesList(),
+                    move.getUnderWay(),
+                    move.getObstacle(),
+                    move.getReplicaBytes()))
+        .toList();
   }
 
   @Override
   public List<ClusterOperation> listOperations() {
-    return cluster.operations();
+    var request = ListOperationsRequest.getDefaultInstance();
+    return read(stub -> stub.listOperations(request)).getOperationsList().stream()
+        .map(
+            operation ->
+                new ClusterOperation(
+                    operation.getId(),
+                    operation.getGoal(),
+                    operation.getRaftGroupCount(),
+                    operation.getReplicaBytes(),
+                    operation.getWaiting(),
+                    operation.getObstacle(),
+                    Duration.ofMillis(operation.getTimeLeftMs())))
+        .toList();
   }
 
   @Override
   public void cancelOperation(String id) {
     Arguments.notNull("id", id);
-    cluster.cancel(id);
+    var request = CancelOperationRequest.newBuilder().setId(id).build();
+    var unused = cluster(stub -> stub.cancelOperation(request));
   }
 
   @Override
   public FeatureLevels upgradeCluster(boolean dryRun) {
-    return cluster.upgrade(dryRun);
+    var request = UpgradeClusterRequest.newBuilder().setValidateOnly(dryRun).build();
+    UpgradeClusterResponse levels = cluster(stub -> stub.upgradeCluster(request));
+    return new FeatureLevels(levels.getFeatureLevel(), levels.getKnownFeatureLevel());
   }
 
   @Override
@@ -303,7 +359,15 @@ public final class AdminCalls implements Admin {
     Arguments.notNull("topic", topic);
     Arguments.notNull("within", within);
     Arguments.notNull("progress", progress);
-    return cluster.verify(topic, partition, within, progress);
+    var request =
+        VerifyPartitionRequest.newBuilder().setTopic(topic).setPartition(partition).build();
+    VerifyPartitionResponse result =
+        unary.call(
+            AdminServiceGrpc::newBlockingStub,
+            stub -> last(stub.verifyPartition(request), progress),
+            Repeat.IDEMPOTENT,
+            within);
+    return Wire.verification(topic, partition, result);
   }
 
   @Override
@@ -320,7 +384,7 @@ public final class AdminCalls implements Admin {
         unary.call(
             ConsumerServiceGrpc::newBlockingStub,
             stub -> stub.listOffsets(request),
-            UnaryCalls.Repeat.READ,
+            Repeat.READ,
             within);
     return reply.getOffsetsList();
   }
@@ -328,13 +392,27 @@ public final class AdminCalls implements Admin {
   @Override
   public List<GroupDescription> listGroups(String prefix) {
     Arguments.notNull("prefix", prefix);
-    return groups.list(prefix);
+    List<GroupDescription> groups = new ArrayList<>();
+    String token = "";
+    do {
+      var request =
+          ListGroupsRequest.newBuilder()
+              .setPageSize(PAGE_SIZE)
+              .setPageToken(token)
+              .setPrefix(prefix)
+              .build();
+      ListGroupsResponse page = groups(stub -> stub.listGroups(request), Repeat.READ);
+      page.getGroupsList().forEach(group -> groups.add(GroupWire.group(group)));
+      token = page.getNextPageToken();
+    } while (!token.isEmpty());
+    return groups;
   }
 
   @Override
   public GroupDescription describeGroup(String group) {
     Arguments.notNull("group", group);
-    return groups.describe(group);
+    var request = DescribeGroupRequest.newBuilder().setGroup(group).build();
+    return GroupWire.group(groups(stub -> stub.describeGroup(request), Repeat.READ).getGroup());
   }
 
   @Override
@@ -344,41 +422,77 @@ public final class AdminCalls implements Admin {
     Arguments.notNull("topic", topic);
     Arguments.notNull("partitions", partitions);
     Arguments.notNull("to", to);
-    return groups.reset(group, topic, partitions, to, dryRun);
+    var request =
+        ResetGroupRequest.newBuilder()
+            .setGroup(group)
+            .setTopic(topic)
+            .addAllPartitions(partitions)
+            .setTo(Wire.position(to))
+            .setValidateOnly(dryRun)
+            .build();
+    return groups(stub -> stub.resetGroup(request), Repeat.IDEMPOTENT).getPartitionsList().stream()
+        .map(GroupWire::moved)
+        .toList();
   }
 
   @Override
   public void deleteGroup(String group, boolean dryRun) {
     Arguments.notNull("group", group);
-    groups.delete(group, dryRun);
+    var request = DeleteGroupRequest.newBuilder().setGroup(group).setValidateOnly(dryRun).build();
+    var unused = groups(stub -> stub.deleteGroup(request), dryRun ? Repeat.READ : Repeat.ONCE);
   }
 
   @Override
   public void deleteGroupTopic(String group, String topic, boolean dryRun) {
     Arguments.notNull("group", group);
     Arguments.notNull("topic", topic);
-    groups.deleteTopic(group, topic, dryRun);
+    var request =
+        DeleteGroupRequest.newBuilder()
+            .setGroup(group)
+            .setTopic(topic)
+            .setValidateOnly(dryRun)
+            .build();
+    var unused = groups(stub -> stub.deleteGroup(request), Repeat.IDEMPOTENT);
   }
 
   @Override
   public GroupMemberDescription removeGroupMember(String group, String member, boolean dryRun) {
     Arguments.notNull("group", group);
     Arguments.notNull("member", member);
-    return groups.removeMember(group, member, dryRun);
+    var request =
+        RemoveGroupMemberRequest.newBuilder()
+            .setGroup(group)
+            .setMember(member)
+            .setValidateOnly(dryRun)
+            .build();
+    Repeat repeat = dryRun ? Repeat.READ : Repeat.ONCE;
+    return GroupWire.member(groups(stub -> stub.removeGroupMember(request), repeat).getMember());
   }
 
   @Override
   public void commitOffsets(String group, Map<TopicPartition, Long> offsets) {
     Arguments.notNull("group", group);
     Arguments.notNull("offsets", offsets);
-    groups.commit(group, offsets);
+    List<OffsetCommitClient.Item> items =
+        offsets.entrySet().stream()
+            .map(each -> new OffsetCommitClient.Item(each.getKey(), 0, 0, each.getValue(), 0))
+            .toList();
+    OffsetCommitClient commits = new OffsetCommitClient(group, connection);
+    OffsetCommitClient.await(commits.commit(items, timeout, (item, server, error) -> {}), timeout);
   }
 
   @Override
   public List<CommittedOffset> committedOffsets(String group, String topic) {
     Arguments.notNull("group", group);
     Arguments.notNull("topic", topic);
-    return groups.committed(group, topic);
+    var request = FetchOffsetsRequest.newBuilder().setGroup(group).setTopic(topic).build();
+    FetchOffsetsResponse response =
+        unary.call(
+            GroupConsumerServiceGrpc::newBlockingStub,
+            stub -> stub.fetchOffsets(request),
+            Repeat.READ,
+            timeout);
+    return response.getOffsetsList().stream().map(GroupWire::offset).toList();
   }
 
   @Override
@@ -386,7 +500,40 @@ public final class AdminCalls implements Admin {
     return new WorkGroupCalls(unary, timeout);
   }
 
-  private <T> T admin(Function<AdminServiceBlockingStub, T> request, UnaryCalls.Repeat repeat) {
+  private <T> T admin(Function<AdminServiceBlockingStub, T> request, Repeat repeat) {
     return unary.call(AdminServiceGrpc::newBlockingStub, request, repeat, timeout);
+  }
+
+  private <T> T groups(Function<GroupAdminServiceBlockingStub, T> request, Repeat repeat) {
+    return unary.call(GroupAdminServiceGrpc::newBlockingStub, request, repeat, timeout);
+  }
+
+  private static VerifyPartitionResponse last(
+      Iterator<VerifyPartitionResponse> responses, PartitionVerification.Progress progress) {
+    VerifyPartitionResponse last = VerifyPartitionResponse.getDefaultInstance();
+    while (responses.hasNext()) {
+      last = responses.next();
+      progress.reached(last.getFromOffset(), last.getReachedOffset(), last.getEndOffset());
+    }
+    return last;
+  }
+
+  private <T> T read(Function<ClusterServiceBlockingStub, T> request) {
+    return unary.call(ClusterServiceGrpc::newBlockingStub, request, Repeat.READ, timeout);
+  }
+
+  /** Makes an idempotent call that changes the cluster. */
+  private <T> T cluster(Function<ClusterServiceBlockingStub, T> request) {
+    return unary.call(ClusterServiceGrpc::newBlockingStub, request, Repeat.IDEMPOTENT, timeout);
+  }
+
+  private NodeDrain drain(DrainNodesRequest.Builder request) {
+    DrainNodesResponse left = cluster(stub -> stub.drainNodes(request.build()));
+    return new NodeDrain(
+        left.getNodeIdsList(),
+        left.getRaftGroupCount(),
+        left.getReplicaCount(),
+        left.getObstaclesList(),
+        left.getDraining());
   }
 }

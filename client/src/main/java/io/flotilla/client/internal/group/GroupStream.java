@@ -15,16 +15,17 @@ import io.flotilla.proto.v1.LeaveGroup;
 import io.flotilla.proto.v1.ReleasePartitions;
 import io.flotilla.proto.v1.TopicPartition;
 import io.grpc.stub.ClientCallStreamObserver;
-import io.grpc.stub.ClientResponseObserver;
+import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One Consume stream to one node. Requests are sent while holding the monitor that guards the
- * {@link GroupMembership}. gRPC's threads deliver the responses, one at a time.
+ * {@link GroupMembership}. gRPC's threads deliver the responses, one at a time. It needs no flow
+ * control, because it carries only small messages.
  */
-final class GroupStream implements ClientResponseObserver<ConsumeRequest, ConsumeResponse> {
+final class GroupStream implements StreamObserver<ConsumeResponse> {
 
   private final ServerRoute route;
   private final GroupMembership owner;
@@ -105,11 +106,6 @@ final class GroupStream implements ClientResponseObserver<ConsumeRequest, Consum
     if (requests != null) {
       requests.cancel("the member no longer uses this stream", null);
     }
-  }
-
-  @Override
-  public void beforeStart(ClientCallStreamObserver<ConsumeRequest> stream) {
-    // No flow control needed: this stream carries no events, only small messages.
   }
 
   @Override

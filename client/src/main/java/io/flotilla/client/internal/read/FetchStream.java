@@ -9,16 +9,16 @@ import io.flotilla.proto.v1.FetchStreamResponse;
 import io.grpc.CallOptions;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
-import io.grpc.stub.ClientResponseObserver;
+import io.grpc.stub.StreamObserver;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One FetchStream to one node, for the partitions that one {@link Fetcher} reads from that node.
  * Requests are sent while holding the fetcher's monitor. gRPC's threads deliver the responses, one
- * at a time.
+ * at a time. Credit limits the server, not transport flow control.
  */
-final class FetchStream implements ClientResponseObserver<FetchStreamRequest, FetchStreamResponse> {
+final class FetchStream implements StreamObserver<FetchStreamResponse> {
 
   /**
    * Credit is returned in this many pieces, not per batch, because each return causes a read and a
@@ -90,11 +90,6 @@ final class FetchStream implements ClientResponseObserver<FetchStreamRequest, Fe
     if (requests != null) {
       requests.cancel("the subscriber has left", null);
     }
-  }
-
-  @Override
-  public void beforeStart(ClientCallStreamObserver<FetchStreamRequest> stream) {
-    // Nothing to set: credit limits the server, not transport flow control.
   }
 
   @Override

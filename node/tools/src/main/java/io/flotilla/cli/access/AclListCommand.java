@@ -6,18 +6,15 @@ import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Table;
 import io.flotilla.client.FlotillaClient;
 import java.util.List;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla acl list [WHO]}. */
-@Command(
-    footer = {
-      "",
-      "Anything that no rule allows is denied. The role admin may do everything, and the role",
-      "viewer may describe everything. Neither needs rules."
-    })
 @Examples(
     value = {"flotilla acl list", "flotilla acl list billing"},
+    notes = {
+      "Anything that no rule allows is denied. The role admin may do everything, and the role",
+      "viewer may describe everything. Neither needs rules."
+    },
     seeAlso = {"flotilla acl check", "flotilla user list"})
 final class AclListCommand extends WatchableAction<List<RuleAction.Row>> {
 

@@ -17,18 +17,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code flotilla certs ca}. */
-@Command(
-    footer = {
-      "",
-      "The certificate is not secret. Plain gRPC clients need it as a file to verify the nodes.",
-      "If FLOTILLA_SECURITY_CA is set and no cluster file is named, that CA is printed."
-    })
 @Examples(
     value = {"flotilla certs ca", "flotilla certs ca --file /etc/flotilla/cluster.pem -o json"},
+    notes = {
+      "The certificate is not secret. Plain gRPC clients need it as a file to verify the nodes.",
+      "If FLOTILLA_SECURITY_CA is set and no cluster file is named, that CA is printed."
+    },
     seeAlso = {"flotilla certs init", "flotilla login"})
 final class CertsCaCommand extends Action<CertsCaCommand.Output> {
 

@@ -11,18 +11,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code flotilla certs init}. */
-@Command(
-    footer = {
-      "",
-      "The file contains the private key of the cluster's own certificate authority. Copy it to",
-      "each node, and keep it secret: it grants administrator access to the cluster."
-    })
 @Examples(
     value = {"flotilla certs init", "flotilla certs init --file /etc/flotilla/cluster.pem"},
+    notes = {
+      "The file contains the private key of the cluster's own certificate authority. Copy it to",
+      "each node, and keep it secret: it grants administrator access to the cluster."
+    },
     seeAlso = {"flotilla node run", "flotilla user create"})
 final class CertsInitCommand extends Action<CertsInitCommand.Output> {
 

@@ -7,20 +7,17 @@ import io.flotilla.cli.output.Printer;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code flotilla certs metrics-token}. */
-@Command(
-    footer = {
-      "",
-      "Prometheus sends the token as \"authorization: Bearer TOKEN\" to http.port.",
-      "The token only allows reading metrics. It is the same on all nodes of a cluster."
-    })
 @Examples(
     value = {
       "flotilla certs metrics-token",
       "flotilla certs metrics-token --file /etc/flotilla/cluster.pem"
+    },
+    notes = {
+      "Prometheus sends the token as \"authorization: Bearer TOKEN\" to http.port.",
+      "The token only allows reading metrics. It is the same on all nodes of a cluster."
     },
     seeAlso = {"flotilla certs ca"})
 final class CertsMetricsTokenCommand extends Action<CertsMetricsTokenCommand.Output> {

@@ -15,22 +15,19 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code flotilla certs rotate}. */
-@Command(
-    footer = {
-      "",
-      "Each run applies one step to the cluster file. Step 1 adds a new trusted CA. Step 2 makes",
-      "it the signing CA. Step 3 removes the old CA. Copy the file to all nodes after each step.",
-      "The nodes need no restart. A step is refused until all nodes have the file of the previous",
-      "step."
-    })
 @Examples(
     value = {
       "flotilla certs rotate --dry-run",
       "flotilla certs rotate --file /etc/flotilla/cluster.pem"
+    },
+    notes = {
+      "Each run applies one step to the cluster file. Step 1 adds a new trusted CA. Step 2 makes",
+      "it the signing CA. Step 3 removes the old CA. Copy the file to all nodes after each step.",
+      "The nodes need no restart. A step is refused until all nodes have the file of the previous",
+      "step."
     },
     seeAlso = {"flotilla security status", "flotilla certs ca"})
 final class CertsRotateCommand extends ClusterAction<CertsRotateCommand.Output> {

@@ -10,21 +10,18 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla certs secret NAME}. */
-@Command(
-    footer = {
-      "",
-      "The Helm chart runs this command in its pods. The Secret gets the keys cluster.pem and",
-      "metrics-token. An existing Secret is neither read nor changed."
-    })
 @Examples(
     value = {
       "flotilla certs secret prod-flotilla-cluster",
       "flotilla certs secret prod-flotilla-cluster -o json"
+    },
+    notes = {
+      "The Helm chart runs this command in its pods. The Secret gets the keys cluster.pem and",
+      "metrics-token. An existing Secret is neither read nor changed."
     },
     seeAlso = {"flotilla certs init"})
 final class CertsSecretCommand extends Action<CertsSecretCommand.Output> {

@@ -22,24 +22,21 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla login SERVER}. */
-@Command(
-    footer = {
-      "",
+@Examples(
+    value = {
+      "flotilla login localhost:9105",
+      "echo 'flt_...' | flotilla login localhost:9105 --ca sha256:..."
+    },
+    notes = {
       "Prompts for the token; a script can pipe it in. Later commands for this server use the",
       "token and the CA. Both are saved in ~/.config/flotilla/logins, readable only by you. Your",
       "Java programs also use them, unless they set a CA themselves.",
       "",
       "To use this server without --server: export FLOTILLA_SERVER=HOST:PORT"
-    })
-@Examples(
-    value = {
-      "flotilla login localhost:9105",
-      "echo 'flt_...' | flotilla login localhost:9105 --ca sha256:..."
     },
     seeAlso = {"flotilla user create", "flotilla logout"})
 public final class LoginCommand extends Action<LoginCommand.Output> {

@@ -6,13 +6,12 @@ import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.settings.Logins;
 import java.io.IOException;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla logout SERVER}. */
-@Command(footer = {"", "The token stays valid. To make it invalid: flotilla user token --delete."})
 @Examples(
     value = {"flotilla logout localhost:9105", "flotilla logout localhost:9105 -o json"},
+    notes = {"The token stays valid. To make it invalid: flotilla user token --delete."},
     seeAlso = {"flotilla login"})
 public final class LogoutCommand extends Action<LogoutCommand.Output> {
 

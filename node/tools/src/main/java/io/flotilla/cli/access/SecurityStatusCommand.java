@@ -25,19 +25,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code flotilla security status}. */
-@Command(
-    footer = {
-      "",
+@Examples(
+    value = {"flotilla security status", "flotilla security status --since 5m -o json"},
+    notes = {
       "Nodes with security.mode observe accept all calls, and record the calls that enforce mode",
       "would refuse. Check that this command lists no such calls and no unexpected",
       "administrators. Then do a rolling restart with security.mode enforce."
-    })
-@Examples(
-    value = {"flotilla security status", "flotilla security status --since 5m -o json"},
+    },
     seeAlso = {"flotilla user create", "flotilla acl allow"})
 final class SecurityStatusCommand extends WatchableAction<SecurityStatusCommand.Output> {
 

@@ -9,24 +9,21 @@ import io.flotilla.client.Quota;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla user alter WHO}. */
-@Command(
-    footer = {
-      "",
-      "A quota applies per user and per node. The user's own limit applies if it is set;",
-      "otherwise the highest limit of its roles; otherwise the limit of '*'. Streams that exceed",
-      "a rate are throttled. Other calls over the quota are refused with QUOTA, and can be",
-      "retried."
-    })
 @Examples(
     value = {
       "flotilla user alter billing --publish-rate 10MB",
       "flotilla user alter '*' --read-rate 50MB --request-rate 1000",
       "flotilla user alter billing --add-role viewer --publish-rate none"
+    },
+    notes = {
+      "A quota applies per user and per node. The user's own limit applies if it is set;",
+      "otherwise the highest limit of its roles; otherwise the limit of '*'. Streams that exceed",
+      "a rate are throttled. Other calls over the quota are refused with QUOTA, and can be",
+      "retried."
     },
     seeAlso = {"flotilla user list", "flotilla acl allow"})
 final class UserAlterCommand extends ClusterAction<UserAlterCommand.Output> {

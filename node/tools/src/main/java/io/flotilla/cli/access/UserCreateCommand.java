@@ -10,22 +10,19 @@ import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
 import java.util.ArrayList;
 import java.util.List;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla user create NAME}. */
-@Command(
-    footer = {
-      "",
-      "Programs send the token with each call, as \"authorization: Bearer TOKEN\".",
-      "The token is shown once and not stored. To create another: flotilla user token."
-    })
 @Examples(
     value = {
       "flotilla user create billing --publish 'orders-*' --group mailers",
       "flotilla user create anna --role admin",
       "flotilla user create grafana --role viewer -o json"
+    },
+    notes = {
+      "Programs send the token with each call, as \"authorization: Bearer TOKEN\".",
+      "The token is shown once and not stored. To create another: flotilla user token."
     },
     seeAlso = {"flotilla acl allow", "flotilla login"})
 final class UserCreateCommand extends ClusterAction<UserCreateCommand.Output> {

@@ -5,19 +5,16 @@ import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FlotillaClient;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla user lock NAME}. */
-@Command(
-    footer = {
-      "",
-      "The user's calls are refused immediately, and its streams end within seconds. Its tokens",
-      "and rules are kept."
-    })
 @Examples(
     value = {"flotilla user lock billing", "flotilla user lock billing --undo"},
+    notes = {
+      "The user's calls are refused immediately, and its streams end within seconds. Its tokens",
+      "and rules are kept."
+    },
     seeAlso = {"flotilla user list", "flotilla user delete"})
 final class UserLockCommand extends ClusterAction<UserLockCommand.Output> {
 

@@ -6,19 +6,16 @@ import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FlotillaClient;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla user token NAME}. */
-@Command(
-    footer = {
-      "",
-      "A user may have two tokens. To rotate a token without downtime: create a new one, give it",
-      "to the programs, then delete the old one."
-    })
 @Examples(
     value = {"flotilla user token billing", "flotilla user token billing --delete 0123456789"},
+    notes = {
+      "A user may have two tokens. To rotate a token without downtime: create a new one, give it",
+      "to the programs, then delete the old one."
+    },
     seeAlso = {"flotilla user list"})
 final class UserTokenCommand extends ClusterAction<UserTokenCommand.Output> {
 

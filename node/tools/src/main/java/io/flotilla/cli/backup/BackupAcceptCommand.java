@@ -14,19 +14,16 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code flotilla backup accept}. */
-@Command(
-    footer = {
-      "",
+@Examples(
+    value = {"flotilla backup accept --dry-run", "flotilla backup accept --yes"},
+    notes = {
       "A copy of this cluster's disks has the same id, and writes to the same folder. Then no",
       "object is deleted, since only one history may need it. Stop that copy before you run this",
       "command."
-    })
-@Examples(
-    value = {"flotilla backup accept --dry-run", "flotilla backup accept --yes"},
+    },
     seeAlso = {"flotilla backup status", "flotilla cluster clone"})
 final class BackupAcceptCommand extends ClusterAction<BackupAcceptCommand.Output> {
 

@@ -9,22 +9,19 @@ import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import java.io.IOException;
 import java.time.Duration;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
  * {@code flotilla backup evict TOPIC}: asks for the name to be typed, or requires {@code --yes}.
  */
-@Command(
-    footer = {
-      "",
+@Examples(
+    value = {"flotilla backup evict orders", "flotilla backup evict orders --yes"},
+    notes = {
       "For a full disk while the bucket is down. Normally the nodes read events back from the",
       "bucket before they evict them. This command skips that, for events that were uploaded and",
       "exceed local.time or local.bytes. Lower those settings first to evict more."
-    })
-@Examples(
-    value = {"flotilla backup evict orders", "flotilla backup evict orders --yes"},
+    },
     seeAlso = {"flotilla backup status", "flotilla topic describe"})
 final class BackupEvictCommand extends ClusterAction<BackupEvictCommand.Output> {
 

@@ -14,14 +14,13 @@ import io.flotilla.proto.v1.SavedTopic;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla backup list [URL]}. */
-@Command(footer = {"", BucketReading.HELP})
 @Examples(
     value = {"flotilla backup list", "flotilla backup list s3://acme/prod --prefix orders"},
+    notes = {BucketReading.HELP},
     seeAlso = {"flotilla topic restore", "flotilla cluster restore"})
 final class BackupListCommand extends ClusterAction<ListBackupsResponse> {
 

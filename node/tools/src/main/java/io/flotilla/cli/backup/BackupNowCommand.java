@@ -9,12 +9,11 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.proto.v1.BackupPoint;
 import java.time.Duration;
 import java.time.Instant;
-import picocli.CommandLine.Command;
 
 /** {@code flotilla backup now}. */
-@Command(footer = {"", "It waits up to 10 minutes, unless --timeout says otherwise."})
 @Examples(
     value = {"flotilla backup now", "flotilla backup now --timeout 1h -o json"},
+    notes = {"It waits up to 10 minutes, unless --timeout says otherwise."},
     seeAlso = {"flotilla backup status", "flotilla backup verify"})
 final class BackupNowCommand extends ClusterAction<BackupPoint> {
 

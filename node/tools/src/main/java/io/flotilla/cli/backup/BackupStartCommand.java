@@ -13,21 +13,18 @@ import io.flotilla.text.DisplayFormat;
 import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla backup start [URL]}. */
-@Command(
-    footer = {
-      "",
-      "The nodes take the endpoint, the region and the credentials of S3 from their own settings.",
-      "Whoever can read the bucket can read every topic."
-    })
 @Examples(
     value = {
       "flotilla backup start s3://acme/prod",
       "flotilla backup start /mnt/backup --keep 30d --interval 1m"
+    },
+    notes = {
+      "The nodes take the endpoint, the region and the credentials of S3 from their own settings.",
+      "Whoever can read the bucket can read every topic."
     },
     seeAlso = {"flotilla backup status", "flotilla topic restore"})
 final class BackupStartCommand extends ClusterAction<Backup> {

@@ -7,16 +7,13 @@ import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.proto.v1.Backup;
-import picocli.CommandLine.Command;
 
 /** {@code flotilla backup stop}. */
-@Command(
-    footer = {
-      "",
-      "It needs no bucket, and deletes nothing. Old objects then stay beyond the window, too."
-    })
 @Examples(
     value = {"flotilla backup stop", "flotilla backup stop -o json"},
+    notes = {
+      "It needs no bucket, and deletes nothing. Old objects then stay beyond the window, too."
+    },
     seeAlso = {"flotilla backup start", "flotilla backup list"})
 final class BackupStopCommand extends ClusterAction<Backup> {
 

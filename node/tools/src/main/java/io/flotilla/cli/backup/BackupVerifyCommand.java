@@ -12,22 +12,19 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla backup verify [URL]}. */
-@Command(
-    footer = {
-      "",
+@Examples(
+    value = {"flotilla backup verify", "flotilla backup verify s3://acme/prod -o json"},
+    notes = {
       "It downloads all events of the point. The exit code is 1 if a restore would lack",
       "something. A damaged segment of the running backup is uploaded again, if the nodes still",
       "have its events. If the URL has this cluster's backup, that one is meant.",
       BucketReading.HELP
-    })
-@Examples(
-    value = {"flotilla backup verify", "flotilla backup verify s3://acme/prod -o json"},
+    },
     seeAlso = {"flotilla backup list", "flotilla verify"})
 final class BackupVerifyCommand extends ClusterAction<VerifyBackupResponse> {
 

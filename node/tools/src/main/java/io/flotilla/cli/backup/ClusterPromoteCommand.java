@@ -7,19 +7,16 @@ import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.proto.v1.Restore;
 import java.time.Duration;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code flotilla cluster promote}. */
-@Command(
-    footer = {
-      "",
+@Examples(
+    value = {"flotilla cluster promote", "flotilla cluster promote --partial"},
+    notes = {
       "The standby first imports what it can still reach, and also works without the bucket. It",
       "cannot stop the old cluster. If that still runs: stop its clients, and run flotilla backup",
       "now there."
-    })
-@Examples(
-    value = {"flotilla cluster promote", "flotilla cluster promote --partial"},
+    },
     seeAlso = {"flotilla cluster restore", "flotilla backup start"})
 public final class ClusterPromoteCommand extends ClusterAction<Restore> {
 

@@ -13,24 +13,21 @@ import io.flotilla.proto.v1.RestoreClusterRequest;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla cluster restore URL}. */
-@Command(
-    footer = {
-      "",
-      "It restores topics, settings, committed offsets, users and rules. This cluster must have no",
-      "topics, and may have any number of nodes. Each topic opens when it is complete, with its",
-      "retention paused. Ctrl-C ends the command, not the restore."
-    })
 @Examples(
     value = {
       "flotilla cluster restore s3://acme/prod --dry-run",
       "flotilla cluster restore s3://acme/prod",
       "flotilla cluster restore s3://acme/prod --follow"
+    },
+    notes = {
+      "It restores topics, settings, committed offsets, users and rules. This cluster must have no",
+      "topics, and may have any number of nodes. Each topic opens when it is complete, with its",
+      "retention paused. Ctrl-C ends the command, not the restore."
     },
     seeAlso = {"flotilla backup list", "flotilla cluster promote", "flotilla operation watch"})
 public final class ClusterRestoreCommand extends ClusterAction<Restore> {

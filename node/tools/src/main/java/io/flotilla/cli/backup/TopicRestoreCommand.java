@@ -15,24 +15,21 @@ import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla topic restore NAME...}. */
-@Command(
-    footer = {
-      "",
-      "Without --at, it takes the last point that has the topic. It never overwrites a topic: use",
-      "--as while the name is taken. Events keep their offsets. The new topic opens when it is",
-      "complete, with its retention paused. Ctrl-C ends the command, not the restore."
-    })
 @Examples(
     value = {
       "flotilla topic restore orders",
       "flotilla topic restore orders --at -15m --as orders-old",
       "flotilla topic restore orders --from s3://acme/prod --as orders-copy --dry-run"
+    },
+    notes = {
+      "Without --at, it takes the last point that has the topic. It never overwrites a topic: use",
+      "--as while the name is taken. Events keep their offsets. The new topic opens when it is",
+      "complete, with its retention paused. Ctrl-C ends the command, not the restore."
     },
     seeAlso = {"flotilla backup list", "flotilla topic alter", "flotilla operation watch"})
 public final class TopicRestoreCommand extends ClusterAction<Restore> {

@@ -10,20 +10,17 @@ import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.ReplicaMove;
 import java.util.List;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code flotilla cluster balance}. */
-@Command(
-    footer = {
-      "",
+@Examples(
+    value = {"flotilla cluster balance --dry-run", "flotilla cluster balance"},
+    notes = {
       "Replicas move automatically until nodes are about equally loaded: by partitions, bytes",
       "stored and bytes written. They move only between nodes that have been up for",
       "partitions.balance-after. This command starts moves immediately, even if automatic",
       "balancing is off. Ctrl-C ends the command; moves that have started continue."
-    })
-@Examples(
-    value = {"flotilla cluster balance --dry-run", "flotilla cluster balance"},
+    },
     seeAlso = {"flotilla cluster describe", "flotilla node drain"})
 final class ClusterBalanceCommand extends ClusterAction<ClusterBalanceCommand.Output> {
 

@@ -6,19 +6,16 @@ import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FeatureLevels;
 import io.flotilla.client.FlotillaClient;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code flotilla cluster upgrade}. */
-@Command(
-    footer = {
-      "",
+@Examples(
+    value = {"flotilla cluster upgrade --dry-run", "flotilla cluster upgrade"},
+    notes = {
       "During an upgrade, nodes of two versions run side by side. Until this command is run, the",
       "cluster uses only features of the older version, so every node can be rolled back.",
       "Afterwards no node can be rolled back."
-    })
-@Examples(
-    value = {"flotilla cluster upgrade --dry-run", "flotilla cluster upgrade"},
+    },
     seeAlso = {"flotilla cluster describe", "flotilla doctor"})
 final class ClusterUpgradeCommand extends ClusterAction<ClusterUpgradeCommand.Output> {
 

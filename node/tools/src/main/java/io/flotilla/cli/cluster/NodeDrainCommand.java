@@ -8,23 +8,20 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NodeDrain;
 import java.util.ArrayList;
 import java.util.List;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla node drain NODE}. */
-@Command(
-    footer = {
-      "",
-      "Clients keep publishing and reading during a drain. Each replica is copied to its new node",
-      "before the old copy is removed. Ctrl-C ends the command, not the drain. Run it again to",
-      "see the progress. The node gets no new replicas until --cancel, even if it restarts."
-    })
 @Examples(
     value = {
       "flotilla node drain 4 --dry-run",
       "flotilla node drain 4",
       "flotilla node drain 4 --cancel"
+    },
+    notes = {
+      "Clients keep publishing and reading during a drain. Each replica is copied to its new node",
+      "before the old copy is removed. Ctrl-C ends the command, not the drain. Run it again to",
+      "see the progress. The node gets no new replicas until --cancel, even if it restarts."
     },
     seeAlso = {"flotilla cluster describe", "flotilla cluster health"})
 final class NodeDrainCommand extends ClusterAction<NodeDrainCommand.Output> {

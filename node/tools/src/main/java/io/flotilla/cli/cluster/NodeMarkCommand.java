@@ -8,19 +8,16 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NodeDescription.Mark;
 import java.util.List;
 import java.util.Locale;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla node mark NODE MARK}. */
-@Command(
-    footer = {
-      "",
+@Examples(
+    value = {"flotilla node mark 3 degraded", "flotilla node mark 3 auto"},
+    notes = {
       "A node whose disk or network is much slower than the others' is degraded: it hands its",
       "leaderships to other nodes, and keeps its replicas. A mark overrides its own verdict,",
       "and outlasts restarts. It has no effect with fewer than three nodes."
-    })
-@Examples(
-    value = {"flotilla node mark 3 degraded", "flotilla node mark 3 auto"},
+    },
     seeAlso = {"flotilla doctor", "flotilla node drain"})
 final class NodeMarkCommand extends ClusterAction<NodeMarkCommand.Output> {
 

@@ -15,24 +15,21 @@ import io.flotilla.client.NodeDrain;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla node remove NODE...}. */
-@Command(
-    footer = {
-      "",
-      "All replicas move to other nodes first. Replicas of a lost node are rebuilt from the other",
-      "replicas. Then the removed nodes exit, if they are running. The cluster does not reuse",
-      "their ids. A machine may join again as a new node, with an empty folder. Ctrl-C ends the",
-      "command, not the drain: run it again to complete the removal."
-    })
 @Examples(
     value = {
       "flotilla node remove 4 --dry-run",
       "flotilla node remove 4 5",
       "flotilla node remove --above 3"
+    },
+    notes = {
+      "All replicas move to other nodes first. Replicas of a lost node are rebuilt from the other",
+      "replicas. Then the removed nodes exit, if they are running. The cluster does not reuse",
+      "their ids. A machine may join again as a new node, with an empty folder. Ctrl-C ends the",
+      "command, not the drain: run it again to complete the removal."
     },
     seeAlso = {"flotilla node drain", "flotilla node replace", "flotilla node run"})
 final class NodeRemoveCommand extends ClusterAction<NodeRemoveCommand.Output> {

@@ -8,7 +8,6 @@ import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NodeDescription;
 import java.util.List;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -16,17 +15,15 @@ import picocli.CommandLine.Parameters;
  * {@code flotilla node replace NODE}: like {@code node remove}, but only for a node that does not
  * respond.
  */
-@Command(
-    footer = {
-      "",
+@Examples(
+    value = {"flotilla node replace 2 --dry-run", "flotilla node replace 2"},
+    notes = {
       "The rebuild starts without waiting for partitions.replace-after. If too few nodes would be",
       "left, first add one with flotilla node --join. Run this command without waiting for the",
       "new node to become ready. The lost node cannot rejoin with its data. Ctrl-C ends the",
       "command, not the rebuild: run it again to complete the removal. Partitions that lost most",
       "of their replicas need flotilla cluster recover first."
-    })
-@Examples(
-    value = {"flotilla node replace 2 --dry-run", "flotilla node replace 2"},
+    },
     seeAlso = {"flotilla node remove", "flotilla operation list"})
 final class NodeReplaceCommand extends ClusterAction<NodeRemoveCommand.Output> {
 

@@ -10,18 +10,15 @@ import io.flotilla.client.JoinToken;
 import io.flotilla.text.DisplayFormat;
 import java.time.Instant;
 import java.util.stream.Collectors;
-import picocli.CommandLine.Command;
 
 /** {@code flotilla node token}. */
-@Command(
-    footer = {
-      "",
+@Examples(
+    value = {"flotilla node token", "flotilla node token -o json"},
+    notes = {
       "The new node uses the token to fetch the cluster file, so keep it secret. It is valid for",
       "one node and for 30 minutes, and ends earlier with the token that created it: after 10",
       "minutes if you use the cluster file. Only administrators can create one."
-    })
-@Examples(
-    value = {"flotilla node token", "flotilla node token -o json"},
+    },
     seeAlso = {"flotilla node run", "flotilla node tokens"})
 final class NodeTokenCommand extends ClusterAction<NodeTokenCommand.Output> {
 

@@ -12,20 +12,17 @@ import io.flotilla.client.JoinTokenList;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code flotilla node tokens}. */
-@Command(
-    footer = {
-      "",
-      "Whoever has used a token has the cluster file. Revoking that token does not take it back."
-    })
 @Examples(
     value = {
       "flotilla node tokens",
       "flotilla node tokens --disable",
       "flotilla node tokens --enable -o json"
+    },
+    notes = {
+      "Whoever has used a token has the cluster file. Revoking that token does not take it back."
     },
     seeAlso = {"flotilla node token"})
 final class NodeTokensCommand extends ClusterAction<NodeTokensCommand.Result> {

@@ -6,13 +6,12 @@ import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.ClusterOperation;
 import io.flotilla.client.FlotillaClient;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla operation cancel ID}. */
-@Command(
-    footer = {
-      "",
+@Examples(
+    value = {"flotilla operation cancel drain-4", "flotilla operation cancel balance"},
+    notes = {
       "After a drain is cancelled, the node accepts replicas again. Cancelling balance pauses the",
       "balancer for partitions.balance-after, or until flotilla cluster balance runs. If that",
       "command is running, stop it first. To end an operation such as replace-2, start node 2. To",
@@ -20,9 +19,7 @@ import picocli.CommandLine.Parameters;
       "flotilla topic alter orders --replicas 3",
       "",
       "Cancelling a restore deletes its unfinished topics. To end a standby, promote it."
-    })
-@Examples(
-    value = {"flotilla operation cancel drain-4", "flotilla operation cancel balance"},
+    },
     seeAlso = {"flotilla operation list", "flotilla cluster balance"})
 final class OperationCancelCommand extends ClusterAction<OperationCancelCommand.Output> {
 

@@ -19,12 +19,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 
 /** {@code flotilla operation list}. */
-@Command(
-    footer = {
-      "",
+@Examples(
+    value = {"flotilla operation list", "flotilla operation list -o json"},
+    notes = {
       "drain-4          Node 4 is being drained, until it holds no replicas.",
       "replace-2        Node 2 does not answer. Once it is lost, its replicas are rebuilt.",
       "catch-up-3       Node 3 copies the events that it has missed.",
@@ -33,9 +32,7 @@ import picocli.CommandLine.Command;
       "restore-7        Topics are restored from a backup, or this cluster is a standby.",
       "",
       "Operations that have ended are not kept. A drain is listed until its node is removed."
-    })
-@Examples(
-    value = {"flotilla operation list", "flotilla operation list -o json"},
+    },
     seeAlso = {"flotilla operation watch", "flotilla cluster balance"})
 final class OperationListCommand extends ClusterAction<List<OperationListCommand.Row>> {
 

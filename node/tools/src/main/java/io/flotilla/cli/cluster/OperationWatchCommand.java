@@ -20,18 +20,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla operation watch [ID]}. */
-@Command(
-    footer = {
-      "",
-      "Ctrl-C ends the command, not the operation. A standby counts as done once it follows.",
-      "If a restore is watched by its id and fails, the exit code is 1."
-    })
 @Examples(
     value = {"flotilla operation watch", "flotilla operation watch drain-4"},
+    notes = {
+      "Ctrl-C ends the command, not the operation. A standby counts as done once it follows.",
+      "If a restore is watched by its id and fails, the exit code is 1."
+    },
     seeAlso = {"flotilla operation list", "flotilla operation cancel"})
 final class OperationWatchCommand extends ClusterAction<OperationWatchCommand.Output> {
 

@@ -11,6 +11,9 @@ import java.lang.annotation.Target;
 public @interface Examples {
   String[] value();
 
+  /** Lines that explain the command further. Help shows them after the options. */
+  String[] notes() default {};
+
   /** Related commands, listed under "see also". */
   String[] seeAlso() default {};
 }

@@ -19,6 +19,7 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 public final class HelpLayout {
 
   private static final String EXAMPLES = "flotillaExamples";
+  private static final String NOTES = "flotillaNotes";
   private static final String EXIT_CODES = "flotillaExitCodes";
   private static final String SEE_ALSO = "flotillaSeeAlso";
 
@@ -34,7 +35,7 @@ public final class HelpLayout {
           UsageMessageSpec.SECTION_KEY_PARAMETER_LIST,
           UsageMessageSpec.SECTION_KEY_OPTION_LIST_HEADING,
           UsageMessageSpec.SECTION_KEY_OPTION_LIST,
-          UsageMessageSpec.SECTION_KEY_FOOTER,
+          NOTES,
           EXIT_CODES,
           SEE_ALSO);
 
@@ -44,6 +45,7 @@ public final class HelpLayout {
   public static void apply(CommandLine command, Terminal terminal) {
     Map<String, IHelpSectionRenderer> renderers = new LinkedHashMap<>(command.getHelpSectionMap());
     renderers.put(EXAMPLES, help -> examples(command, help));
+    renderers.put(NOTES, help -> notes(command, help));
     renderers.put(EXIT_CODES, help -> exitCodes());
     renderers.put(SEE_ALSO, help -> seeAlso(command));
     command.setHelpSectionMap(renderers);
@@ -79,6 +81,16 @@ public final class HelpLayout {
       lines.add("  " + help.colorScheme().commandText(example));
     }
     return String.join("\n", lines) + "\n";
+  }
+
+  private static String notes(CommandLine command, Help help) {
+    Examples examples =
+        command.getCommandSpec().userObject().getClass().getAnnotation(Examples.class);
+    if (examples == null || examples.notes().length == 0) {
+      return "";
+    }
+    command.getCommandSpec().usageMessage().footer(examples.notes()); // Picocli wraps them.
+    return "\n" + help.footer();
   }
 
   private static String exitCodes() {

@@ -11,24 +11,21 @@ import io.flotilla.client.FlotillaClientException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code flotilla cluster health}. */
-@Command(
-    footer = {
-      "",
-      "Healthy means: a given server responds, and all nodes reach each other. The metadata and",
-      "every partition have a leader and all replicas. No replica is damaged or far behind, and",
-      "no disk is full. Scripts can wait for this state. flotilla doctor checks more: clocks,",
-      "versions, limits, consumer groups, and disks that are filling up. It also reports problems",
-      "that are less urgent."
-    })
 @Examples(
     value = {
       "flotilla cluster health",
       "flotilla cluster health --wait --timeout 2m",
       "flotilla cluster health -o json"
+    },
+    notes = {
+      "Healthy means: a given server responds, and all nodes reach each other. The metadata and",
+      "every partition have a leader and all replicas. No replica is damaged or far behind, and",
+      "no disk is full. Scripts can wait for this state. flotilla doctor checks more: clocks,",
+      "versions, limits, consumer groups, and disks that are filling up. It also reports problems",
+      "that are less urgent."
     },
     seeAlso = {"flotilla doctor"})
 public final class HealthCommand extends ClusterAction<Health> {

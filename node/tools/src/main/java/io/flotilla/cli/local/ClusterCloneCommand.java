@@ -7,22 +7,19 @@ import io.flotilla.cli.output.Printer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla cluster clone}. */
-@Command(
-    footer = {
-      "",
-      "Run it on the copy of each node, before you start it. The same name gives the same id on",
-      "each machine. The new cluster and the original then reject each other's calls. Users,",
-      "tokens and certificates stay valid in both."
-    })
 @Examples(
     value = {
       "flotilla cluster clone staging --data /var/lib/flotilla",
       "flotilla cluster clone staging --data copy-1 --data copy-2 --data copy-3"
+    },
+    notes = {
+      "Run it on the copy of each node, before you start it. The same name gives the same id on",
+      "each machine. The new cluster and the original then reject each other's calls. Users,",
+      "tokens and certificates stay valid in both."
     },
     seeAlso = {"flotilla node run"})
 public final class ClusterCloneCommand extends Action<ClusterCloneCommand.Cloned> {

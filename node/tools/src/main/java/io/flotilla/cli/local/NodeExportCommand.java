@@ -21,22 +21,19 @@ import java.util.List;
 import java.util.function.IntPredicate;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla node export}. */
-@Command(
-    footer = {
-      "",
-      "Saves the events of replicas that have diverged or were set aside. The node may run.",
-      "The output of -o ndjson is input for flotilla publish --format ndjson. The last events",
-      "of a partition may include some that were never acknowledged."
-    })
 @Examples(
     value = {
       "flotilla node export orders --data /var/lib/flotilla",
       "flotilla node export orders --data /var/lib/flotilla --from offset:1 -o ndjson"
+    },
+    notes = {
+      "Saves the events of replicas that have diverged or were set aside. The node may run.",
+      "The output of -o ndjson is input for flotilla publish --format ndjson. The last events",
+      "of a partition may include some that were never acknowledged."
     },
     seeAlso = {"flotilla node reset", "flotilla publish"})
 public final class NodeExportCommand extends Action<List<EventJson.Fields>> {

@@ -5,21 +5,18 @@ import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import java.nio.file.Path;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code flotilla node reset}. */
-@Command(
-    footer = {
-      "",
-      "Nothing changes until the node restarts. It then moves its data to DIR/set-aside, and",
-      "starts as with a new disk. Only partitions with three replicas or more are rebuilt.",
-      "Reset one node at a time. To cancel, delete DIR/reset before the restart."
-    })
 @Examples(
     value = {
       "flotilla node reset --data /var/lib/flotilla",
       "flotilla node reset --data /var/lib/flotilla -o json"
+    },
+    notes = {
+      "Nothing changes until the node restarts. It then moves its data to DIR/set-aside, and",
+      "starts as with a new disk. Only partitions with three replicas or more are rebuilt.",
+      "Reset one node at a time. To cancel, delete DIR/reset before the restart."
     },
     seeAlso = {"flotilla node export", "flotilla doctor"})
 public final class NodeResetCommand extends Action<NodeResetCommand.Reset> {

@@ -9,21 +9,18 @@ import io.flotilla.client.ScheduleStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla scheduled cancel TOPIC ID}. */
-@Command(
-    footer = {
-      "",
-      "Exits with 1 if the event is published or unknown. An unknown event stays cancelled for a",
-      "day, because it may still be on its way."
-    })
 @Examples(
     value = {
       "flotilla scheduled cancel notifications reminder-1 --key cart-7",
       "flotilla scheduled cancel notifications reminder-1 --key cart-7 -o json"
+    },
+    notes = {
+      "Exits with 1 if the event is published or unknown. An unknown event stays cancelled for a",
+      "day, because it may still be on its way."
     },
     seeAlso = {"flotilla scheduled list", "flotilla publish"})
 final class ScheduledCancelCommand extends ClusterAction<ScheduleOutput> {

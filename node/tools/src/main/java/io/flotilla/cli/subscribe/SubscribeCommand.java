@@ -36,6 +36,11 @@ import picocli.CommandLine.Parameters;
       "flotilla subscribe orders --from earliest --until-end -o ndjson",
       "flotilla subscribe orders 'audit.*' --group billing -o '{{topic}} {{key}} {{value}}'"
     },
+    notes = {
+      "In JSON, a value that is a compact JSON object or array is embedded, and a tombstone is",
+      "null. Bytes that are not UTF-8 come as key_base64, value_base64 and headers_base64. If",
+      "grouping the headers by name changes their order, header_order has the original one."
+    },
     seeAlso = {"flotilla publish", "flotilla topic describe", "flotilla group describe"})
 public final class SubscribeCommand extends ClusterAction<List<EventJson.Fields>> {
 

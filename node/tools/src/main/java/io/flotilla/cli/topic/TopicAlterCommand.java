@@ -18,24 +18,21 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla topic alter NAME...}: shows the changes and applies them. */
-@Command(
-    footer = {
-      "",
-      "A restore pauses retention and scheduled events, so that you can check them first.",
-      "After --reset retention.paused, events beyond the retention are deleted within a minute.",
-      "After --reset schedule.paused, overdue events are published at once."
-    })
 @Examples(
     value = {
       "flotilla topic alter orders --set retention.time=7d --reset retention.bytes",
       "flotilla topic alter orders --replicas 1 --dry-run",
       "flotilla topic alter orders --partitions 12 --yes"
+    },
+    notes = {
+      "A restore pauses retention and scheduled events, so that you can check them first.",
+      "After --reset retention.paused, events beyond the retention are deleted within a minute.",
+      "After --reset schedule.paused, overdue events are published at once."
     },
     seeAlso = {"flotilla topic describe", "flotilla topic trim"})
 final class TopicAlterCommand extends ClusterAction<TopicAlterCommand.Output> {

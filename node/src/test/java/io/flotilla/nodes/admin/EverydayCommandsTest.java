@@ -129,17 +129,18 @@ class EverydayCommandsTest {
 
   @Test
   void aResetOfAllTopicsNeedsConfirmationAndSkipsThoseWithoutTheSetting() {
-    run(0, "topic create short brief plain");
-    run(0, "topic alter short brief --set tombstone.retention=1h");
+    run(0, "topic create north south west");
+    assertThat(run(1, "topic alter west wets --set tombstone.retention=1h")).contains("\"wets\"");
+    run(0, "topic alter north south --set tombstone.retention=1h");
     String reset = "topic alter --all --reset tombstone.retention";
 
     assertThat(run(2, reset)).contains("2 topics without confirmation");
     assertThat(run(3, reset + " --dry-run"))
-        .contains("topic short", "topic brief")
-        .doesNotContain("plain");
-    assertThat(run(0, reset + " --yes")).contains("altered topic short", "altered topic brief");
+        .contains("topic north", "topic south")
+        .doesNotContain("west");
+    assertThat(run(0, reset + " --yes")).contains("altered topic north", "altered topic south");
     assertThat(run(0, reset)).contains("no topic sets tombstone.retention");
-    assertThat(run(2, reset + " short")).contains("either names or --all");
+    assertThat(run(2, reset + " north")).contains("either names or --all");
     assertThat(run(2, "topic alter --all --set retention.time=1s")).contains("only resets");
   }
 

@@ -132,6 +132,10 @@ final class TopicAlterCommand extends ClusterAction<TopicAlterCommand.Output> {
       throw cannot(
           "no change was given", "flotilla topic alter " + name + " --set retention.time=7d");
     }
+    for (int i = 1; i < names.size(); i++) { // A mistyped name must not leave half of them altered.
+      name = names.get(i);
+      var unused = client.admin().describeTopic(name);
+    }
     boolean changed = false;
     for (String topic : all ? topicsToReset(client, printer.terminal()) : names) {
       name = topic;

@@ -126,7 +126,9 @@ final class ExplainErrorCommand extends Action<List<ExplainErrorCommand.Row>> {
                 CliException.usage(
                     "cannot explain \"" + reason + "\"",
                     "no error has this reason",
-                    "see all: flotilla explain error; other things: flotilla explain --help"));
+                    reason.equals("partition") // Version 0.1.0 had such a command.
+                        ? "use flotilla doctor --partition TOPIC-PARTITION"
+                        : "see all: flotilla explain error; more: flotilla explain --help"));
   }
 
   private static List<Row> all() {

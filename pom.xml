@@ -415,6 +415,10 @@
             <runOrder>alphabetical</runOrder>
             <groups>${tests.groups}</groups>
             <excludedGroups>${tests.groups.excluded}</excludedGroups>
+            <systemPropertyVariables>
+              <!-- For ClassTimes. -->
+              <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
+            </systemPropertyVariables>
           </configuration>
         </plugin>
         <plugin>
@@ -426,6 +430,10 @@
             <skipTests>${skipTests}</skipTests>
             <groups>${tests.groups}</groups>
             <excludedGroups>${tests.groups.excluded}</excludedGroups>
+            <systemPropertyVariables>
+              <!-- For ClassTimes. -->
+              <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
+            </systemPropertyVariables>
           </configuration>
         </plugin>
         <plugin>

@@ -2,6 +2,10 @@ package io.flotilla.cluster.campaign;
 
 import io.flotilla.cluster.harness.TestBucket;
 import io.flotilla.cluster.harness.TestCluster;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,17 +19,19 @@ import java.util.TreeMap;
 /**
  * Runs the campaign for hours, started by hand. Repeats all scenarios until the time is up, in an
  * order that the seed determines. Prints one line per scenario and a verdict at the end. Exits with
- * 1 if a guarantee was violated.
+ * 1 if a guarantee was violated. All other output goes to {@code campaign.log}.
  */
 public final class CampaignMain {
   private static final long DISK_BYTES = 4L << 30;
   private static final Duration SCENARIO_MIN = Duration.ofSeconds(60);
   private static final int SCENARIO_MORE_SECONDS = 60;
 
+  private static final PrintStream CONSOLE = System.out;
+
   private CampaignMain() {}
 
   /** Options as name=value: minutes, seed, nodes. */
-  public static void main(String[] args) {
+  public static void main(String[] args) throws IOException {
     Map<String, String> options = new TreeMap<>();
     for (String arg : args) {
       int equals = arg.indexOf('=');
@@ -35,11 +41,19 @@ public final class CampaignMain {
     long minutes = Long.parseLong(options.getOrDefault("minutes", "60"));
     long seed = Long.parseLong(options.getOrDefault("seed", "1"));
     Path reports = Path.of(options.getOrDefault("reports", "cluster-tests/target/campaign"));
+    Path log = Files.createDirectories(reports).resolve("campaign.log");
+    CONSOLE.println("each fault, the clients' warnings and the details of a failure: " + log);
+    PrintStream errors = System.err;
+    PrintStream details = new PrintStream(log.toFile(), StandardCharsets.UTF_8);
+    System.setOut(details);
+    System.setErr(details);
     boolean sound;
     try (TestBucket bucket = new TestBucket();
         TestCluster cluster = Scenario.cluster(nodes, DISK_BYTES)) {
       CampaignBackup.prepare(cluster, bucket).start();
       sound = run(new Campaign(cluster, reports, bucket), cluster, minutes, seed);
+    } finally {
+      System.setErr(errors); // For an exception that ends the campaign.
     }
     System.exit(sound ? 0 : 1);
   }
@@ -57,21 +71,22 @@ public final class CampaignMain {
       Duration lasts = SCENARIO_MIN.plusSeconds(random.nextInt(SCENARIO_MORE_SECONDS));
       try {
         Campaign.Outcome outcome = campaign.run(next.remove(0), lasts, random.nextLong());
+        CONSOLE.println(outcome);
         if (!outcome.violations().isEmpty()) {
           broken.add(outcome);
           cluster.report(outcome.toString());
         }
       } catch (AssertionError | RuntimeException e) {
         cluster.report(String.valueOf(e.getMessage()));
-        System.out.println("VERDICT: the campaign cannot go on: " + e);
+        CONSOLE.println("VERDICT: the campaign cannot go on: " + e);
         return false;
       }
     }
-    System.out.println("campaign: " + campaign);
-    broken.forEach(outcome -> System.out.println("BROKEN " + outcome));
+    CONSOLE.println("campaign: " + campaign);
+    broken.forEach(outcome -> CONSOLE.println("BROKEN " + outcome));
     boolean restored = campaign.loseAllAndRestore(3).isEmpty();
     boolean inTime = campaign.kills().inTime();
-    System.out.println(
+    CONSOLE.println(
         "VERDICT: "
             + (broken.isEmpty() ? "no promise was broken" : broken.size() + " scenarios broken")
             + (restored ? "" : "; the restored cluster is wrong")

@@ -72,9 +72,12 @@ class RemovedEventsTest {
       source.now();
       bucket.hang(FaultyBucket.PUTS);
       source.publish("orders", "a");
+      // It waits for the hung upload until shortly before its deadline.
+      var admin = source.admin().withDeadlineAfter(Duration.ofSeconds(15));
+      var request = DeleteTopicRequest.newBuilder().setTopic("orders").build();
       var deletion =
           CompletableFuture.runAsync(
-              () -> rejected(ERROR_REASON_BACKUP_INCOMPLETE, () -> source.delete("orders")));
+              () -> rejected(ERROR_REASON_BACKUP_INCOMPLETE, () -> admin.deleteTopic(request)));
       eventually(() -> source.nodes.router(1).image().backup().getClosedCount(), n -> n > 0);
 
       source.stop();

@@ -183,6 +183,65 @@
   </build>
 
   <profiles>
+    <!-- First the classes with the tag "alone" run one by one, then the others side by side. -->
+    <profile>
+      <id>long</id>
+      <properties>
+        <cluster.forks>2</cluster.forks>
+      </properties>
+      <build>
+        <plugins>
+          <!-- If no chosen class runs alone, Failsafe would add its results to those of an earlier build. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <version>3.5.0</version>
+            <executions>
+              <execution>
+                <id>old-summary</id>
+                <phase>pre-integration-test</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.directory}/failsafe-reports</directory>
+                      <includes>failsafe-summary.xml</includes>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default</id>
+                <configuration>
+                  <groups>(${tests.groups}) &amp; alone</groups>
+                </configuration>
+              </execution>
+              <execution>
+                <id>side-by-side</id>
+                <goals>
+                  <goal>integration-test</goal>
+                </goals>
+                <configuration>
+                  <groups>(${tests.groups}) &amp; !alone</groups>
+                  <forkCount>${cluster.forks}</forkCount>
+                  <!-- The slowest classes, UpgradeTest and OtherLanguagesTest, must not start last. -->
+                  <runOrder>reversealphabetical</runOrder>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- target/site/jacoco-aggregate: one report on these modules. JaCoCo leaves out dependencies of the scope test. -->
     <profile>
       <id>coverage</id>

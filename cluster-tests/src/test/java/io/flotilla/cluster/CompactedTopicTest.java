@@ -18,7 +18,6 @@ import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
 import io.flotilla.client.TopicSettings;
 import io.flotilla.cluster.harness.Await;
-import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.FileChanges;
@@ -75,7 +74,7 @@ class CompactedTopicTest {
       offsets.put(event.partition(), event.offset());
     }
     cluster.awaitCaughtUp();
-    Script.Result verified = flotilla("verify", "files");
+    Script.Result verified = cluster.flotilla("verify", "files");
     assertThat(verified.exitCode()).as(verified.output()).isZero();
   }
 
@@ -88,7 +87,8 @@ class CompactedTopicTest {
     create("users", 1, COMPACTED.withTombstoneRetention(Duration.ofSeconds(2)));
     publish("users", List.of(Event.of("1", "Emma"), Event.of("2", "Bruno")));
     Script.Result processed =
-        flotilla("subscribe", "users", "--group", "readers", "--from", "earliest", "-n", "2");
+        cluster.flotilla(
+            "subscribe", "users", "--group", "readers", "--from", "earliest", "-n", "2");
     assertThat(processed.exitCode()).as(processed.output()).isZero();
     publish("users", List.of(Event.tombstone("1")));
     assertThat(lag("readers")).isEqualTo(1);
@@ -143,7 +143,7 @@ class CompactedTopicTest {
     assertThat(Rejection.of(() -> cluster.anyWire().admin().trimPartition(all)).reason())
         .isEqualTo(ErrorReason.ERROR_REASON_POLICY_VIOLATION);
 
-    Script.Result altered = flotilla("topic", "alter", "kept", "--set", "cleanup=both");
+    Script.Result altered = cluster.flotilla("topic", "alter", "kept", "--set", "cleanup=both");
     assertThat(altered.exitCode()).as(altered.output()).isZero();
     // The command line asked one node; the others learn of it a moment later.
     for (int node : cluster.ids().toList()) {
@@ -198,12 +198,5 @@ class CompactedTopicTest {
       subscriber.forEach(events::add);
     }
     return events;
-  }
-
-  private static Script.Result flotilla(String... words) {
-    List<String> line = new ArrayList<>(List.of("./flotilla"));
-    line.addAll(List.of(words));
-    line.addAll(List.of("--server", cluster.server(1)));
-    return Script.in(NodeProcess.home()).run(SOON, line.toArray(String[]::new));
   }
 }

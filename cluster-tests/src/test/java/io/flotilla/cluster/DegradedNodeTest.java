@@ -48,6 +48,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A node with a bad disk or network gives up its leaderships and readers. No other node does. */
 @Tag("long")
+@Tag("alone") // Other load would make healthy nodes look slow.
 class DegradedNodeTest {
   private static final String TOPIC = "orders";
   private static final String QUIET = "quiet";

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** The demo kills a leader, loses nothing, and reports that correctly in its last line. */
 @Tag("long")
+@Tag("alone") // It saturates the processors.
 class DemoTest {
   private static final Duration DEMO_MAX = Duration.ofSeconds(90);
   private static final int LINES_MAX = 40;

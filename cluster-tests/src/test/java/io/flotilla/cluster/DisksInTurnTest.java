@@ -30,6 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * for {@code /ready}, or for a node to stop by itself.
  */
 @Tag("long")
+@Tag("alone") // It must act during a rebuild of two seconds.
 class DisksInTurnTest {
   private static final Duration STOP_MAX = Duration.ofSeconds(45);
   private static final int EVENT_BYTES = 10_000;

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  * ports are changed, through the environment, because the default ports may be in use. On secured
  * nodes the README's other commands run too, except Maven and the demo.
  */
+@Tag("alone") // It asserts a duration.
 class FirstEventTest {
   /** Most steps take a second. Much longer would give a bad first impression. */
   private static final double READY_SECONDS_MAX = 10;

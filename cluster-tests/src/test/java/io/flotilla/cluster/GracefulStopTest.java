@@ -10,6 +10,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A node is asked to stop while another one hangs. */
 @Tag("long")
+@Tag("alone") // It asserts a duration.
 class GracefulStopTest {
 
   /**

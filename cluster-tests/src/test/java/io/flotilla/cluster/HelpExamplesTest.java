@@ -46,6 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
  * shortened.
  */
 @Tag("long")
+@Tag("alone") // The examples of "bench" saturate the processors.
 class HelpExamplesTest {
   /** Run unchanged by another test. */
   private static final Map<String, Class<?>> ELSEWHERE =

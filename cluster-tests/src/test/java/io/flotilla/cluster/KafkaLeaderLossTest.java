@@ -21,6 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A node that leads a partition and the metadata is killed under Kafka's clients. */
 @Tag("long")
+@Tag("alone") // It asserts a duration.
 class KafkaLeaderLossTest {
   /** The worst case of the availability target. The aim is 2 s. */
   private static final Duration PAUSE_MAX = Duration.ofSeconds(5);

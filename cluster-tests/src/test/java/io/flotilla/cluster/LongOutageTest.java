@@ -9,7 +9,6 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.Position;
 import io.flotilla.client.Producer;
 import io.flotilla.cluster.harness.Await;
-import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.Seeds;
@@ -88,7 +87,8 @@ class LongOutageTest {
     cluster.start(AWAY);
     ClusterOperation running =
         awaitOperation(one -> one.replicaBytes() < 60 * MIB && !one.timeLeft().isZero());
-    assertThat(flotilla("cluster", "health").output()).contains("on node 3 is", "events behind");
+    assertThat(cluster.flotilla("cluster", "health").output())
+        .contains("on node 3 is", "events behind");
     cluster.restart(AWAY);
     Await.until("most is copied", SOON, () -> received() - before > 60 * MIB);
     cluster.restart(cluster.awaitLeader("orders", 0));
@@ -102,7 +102,8 @@ class LongOutageTest {
   @Test
   @Tag("campaign")
   void theCopyEndsAlthoughEventsArriveFasterThanItsRateLimit() {
-    flotilla("topic", "create", "orders", "--partitions", "1", "--set", "retention.bytes=60MiB");
+    cluster.flotilla(
+        "topic", "create", "orders", "--partitions", "1", "--set", "retention.bytes=60MiB");
     cluster.awaitCaughtUp();
     cluster.kill(AWAY);
     publish(50);
@@ -150,7 +151,8 @@ class LongOutageTest {
   @Test
   @Tag("campaign")
   void expiredEventsMakeRoomOnADiskThatIs70PercentFull() {
-    flotilla("topic", "create", "orders", "--partitions", "1", "--set", "retention.bytes=280MiB");
+    cluster.flotilla(
+        "topic", "create", "orders", "--partitions", "1", "--set", "retention.bytes=280MiB");
     publish(280);
     cluster.awaitCaughtUp();
     cluster.terminate(AWAY);
@@ -185,7 +187,7 @@ class LongOutageTest {
 
     cluster.start(AWAY);
     awaitOperation(ClusterOperation::waiting);
-    assertThat(flotilla("doctor").output().replaceAll("\\s+", " "))
+    assertThat(cluster.flotilla("doctor").output().replaceAll("\\s+", " "))
         .contains("node 3 cannot copy it: the copy needs 50 MiB");
     publish(1);
     cluster.disk(AWAY).free();
@@ -242,17 +244,9 @@ class LongOutageTest {
     }
   }
 
-  private static Script.Result flotilla(String... words) {
-    return Script.in(NodeProcess.home())
-        .run(
-            SOON,
-            Stream.concat(Stream.of("./flotilla", "--server", cluster.servers()), Stream.of(words))
-                .toArray(String[]::new));
-  }
-
   private static void assertEqual() {
     cluster.awaitCaughtUp();
-    Script.Result result = flotilla("verify", "orders");
+    Script.Result result = cluster.flotilla("verify", "orders");
     assertThat(result.lastLine())
         .as(result.output())
         .isEqualTo("orders: all 3 replicas checked, all equal");

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Tests the command line in shell pipelines, with readers that exit early and with slow readers.
  */
 @Tag("long")
+@Tag("alone") // It asserts a duration.
 class PipesTest {
   /** The target is 200 ms. The rest is time for a process to exit on a busy machine. */
   private static final int MILLIS_AFTER_READER_MAX = 3_000;

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.flotilla.cli.bench.Payloads;
 import io.flotilla.cluster.harness.Await;
-import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.Rejection;
@@ -71,10 +70,11 @@ class RetentionTest {
     cluster.createTopic("trimmed", 2);
     publish("trimmed", 20);
     Script.Result dry =
-        run("topic", "trim", "trimmed", "--before", "15", "--partition", "0", "--dry-run");
+        cluster.flotilla(
+            "topic", "trim", "trimmed", "--before", "15", "--partition", "0", "--dry-run");
     assertThat(dry.exitCode()).as(dry.output()).isEqualTo(3);
     assertThat(logStarts("trimmed", 0)).containsOnly(0L);
-    Script.Result unsure = run("topic", "trim", "trimmed", "--before", "latest");
+    Script.Result unsure = cluster.flotilla("topic", "trim", "trimmed", "--before", "latest");
     assertThat(unsure.exitCode()).as(unsure.output()).isEqualTo(2);
 
     flotilla("topic", "trim", "trimmed", "--partition", "0", "--before", "15", "--yes");
@@ -83,7 +83,7 @@ class RetentionTest {
     assertThat(awaitLogStart("trimmed", 15)).isEqualTo(15);
     flotilla("topic", "trim", "trimmed", "--before", "latest", "--yes");
     assertThat(awaitLogStart("trimmed", 20)).isEqualTo(20);
-    Script.Result beyond = run("topic", "trim", "trimmed", "--before", "21", "--yes");
+    Script.Result beyond = cluster.flotilla("topic", "trim", "trimmed", "--before", "21", "--yes");
     assertThat(beyond.exitCode()).as(beyond.output()).isEqualTo(1);
   }
 
@@ -157,15 +157,8 @@ class RetentionTest {
   }
 
   private static Script.Result flotilla(String... words) {
-    Script.Result result = run(words);
+    Script.Result result = cluster.flotilla(words);
     assertThat(result.exitCode()).as(result.output()).isZero();
     return result;
-  }
-
-  private static Script.Result run(String... words) {
-    List<String> command = new ArrayList<>(List.of("./flotilla"));
-    command.addAll(List.of(words));
-    command.addAll(List.of("--server", cluster.servers()));
-    return Script.in(NodeProcess.home()).run(SOON, command.toArray(String[]::new));
   }
 }

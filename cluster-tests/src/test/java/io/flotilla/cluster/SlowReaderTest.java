@@ -25,6 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Readers that never read, and readers that have nothing to read, cost next to nothing. */
 @Tag("long")
+@Tag("alone") // It saturates the processors.
 class SlowReaderTest {
   private static final int STALLED = 50;
   private static final int IDLE = 2_000;

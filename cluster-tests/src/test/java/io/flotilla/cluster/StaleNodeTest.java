@@ -44,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * reject.
  */
 @Tag("long")
+@Tag("alone") // It asserts a duration.
 class StaleNodeTest {
   private static final Duration IN_TIME = Duration.ofSeconds(40);
   private static final Duration SLOW = Duration.ofHours(2);

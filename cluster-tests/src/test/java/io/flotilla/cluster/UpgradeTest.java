@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.net.HostAndPort;
 import io.flotilla.cli.Main;
-import io.flotilla.cli.output.Terminal;
 import io.flotilla.client.FeatureLevels;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.cluster.check.Checker;
@@ -31,11 +30,8 @@ import io.flotilla.proto.v1.BackUpNowRequest;
 import io.flotilla.proto.v1.BackupServiceGrpc;
 import io.flotilla.proto.v1.RestoreClusterRequest;
 import io.flotilla.proto.v1.StartBackupRequest;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -68,12 +64,9 @@ class UpgradeTest {
   @TempDir Path folder;
 
   private static void run(TestCluster cluster, int exitCode, String says, String... words) {
-    ByteArrayOutputStream said = new ByteArrayOutputStream();
-    Map<String, String> environment = Map.of("FLOTILLA_SERVER", cluster.servers());
-    int code =
-        Main.run(words, new Terminal(InputStream.nullInputStream(), said, said, "", environment));
-    assertThat(said.toString(StandardCharsets.UTF_8)).contains(says);
-    assertThat(code).isEqualTo(exitCode);
+    Script.Result result = cluster.flotilla(words);
+    assertThat(result.output()).contains(says);
+    assertThat(result.exitCode()).isEqualTo(exitCode);
   }
 
   private static FeatureLevels features(TestCluster cluster) {

@@ -60,6 +60,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * still open, a new user is served and the node's log stays short.
  */
 @Tag("long")
+@Tag("alone") // It saturates the processors.
 class BadTlsTest {
   private static final int CONNECTIONS_MAX = 100;
   private static final int ROUNDS = 10;

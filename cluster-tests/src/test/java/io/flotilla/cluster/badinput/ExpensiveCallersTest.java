@@ -66,6 +66,7 @@ import org.junit.jupiter.api.io.TempDir;
  * address, and none of its calls may fail.
  */
 @Tag("long")
+@Tag("alone") // It compares rates.
 class ExpensiveCallersTest {
 
   private static final Duration SOON = Duration.ofMinutes(Night.ON ? 20 : 4);

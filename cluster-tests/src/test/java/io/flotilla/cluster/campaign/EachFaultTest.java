@@ -25,6 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * part at night, and with {@code -Dflotilla.scenarios=KILL_LEADER,MIX}.
  */
 @Tag("long")
+@Tag("alone") // It saturates the processors.
 class EachFaultTest {
 
   private static final Set<Scenario> IN_TURN =

@@ -51,6 +51,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("long")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("alone") // It saturates the processors.
 class ConsoleTest {
   private static final Path SCRIPTS = NodeProcess.home().resolve("cluster-tests/src/test/console");
   private static final Path PICTURES = NodeProcess.home().resolve("cluster-tests/target/console");

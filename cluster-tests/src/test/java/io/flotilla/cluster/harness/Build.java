@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -25,9 +28,13 @@ public final class Build {
   public static synchronized Path prepare() {
     if (lib == null) {
       Path home = NodeProcess.home();
-      Script.Result prepared = Script.in(home).run(PREPARE_MAX, "./flotilla", "prepare");
-      assertThat(prepared.exitCode()).as(prepared.output()).isZero();
-      try {
+      // Another JVM of the same run would create the same archives.
+      Path lockFile = home.resolve("cluster-tests/target/prepare.lock");
+      try (FileChannel file =
+              FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+          FileLock unused = file.lock()) {
+        Script.Result prepared = Script.in(home).run(PREPARE_MAX, "./flotilla", "prepare");
+        assertThat(prepared.exitCode()).as(prepared.output()).isZero();
         lib = Path.of(Files.readString(home.resolve("node/target/dist/.built")).strip());
       } catch (IOException e) {
         throw new UncheckedIOException(e);

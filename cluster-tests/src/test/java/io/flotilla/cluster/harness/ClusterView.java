@@ -1,6 +1,7 @@
 package io.flotilla.cluster.harness;
 
 import com.google.protobuf.TextFormat;
+import io.flotilla.proto.internal.v1.DescribeReplicasRequest;
 import io.flotilla.proto.internal.v1.HelloRequest;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.DescribeClusterRequest;
@@ -75,6 +76,23 @@ final class ClusterView {
       awaitLeader(topic, partition);
     }
     return created;
+  }
+
+  /** A new topic has leaders before the last node has opened its replicas. */
+  void awaitServedByAll(Topic topic) {
+    var request =
+        DescribeReplicasRequest.newBuilder().addTopicIds((int) topic.getTopicId()).build();
+    for (int node : responsiveIds()) {
+      long replicas =
+          topic.getPartitionsList().stream()
+              .filter(one -> one.getReplicasList().contains(node))
+              .count();
+      Await.until(
+          "node " + node + " serves " + topic.getName(),
+          settleMax,
+          () ->
+              cluster.wire(node).peers().describeReplicas(request).getReplicasCount() >= replicas);
+    }
   }
 
   void awaitReady() {

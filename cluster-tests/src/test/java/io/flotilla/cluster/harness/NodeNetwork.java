@@ -1,6 +1,7 @@
 package io.flotilla.cluster.harness;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.flotilla.node.config.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,10 +44,12 @@ public final class NodeNetwork implements AutoCloseable {
     this.nodes = nodes;
     this.tag = Long.toString(pid, Character.MAX_RADIX) + "x" + count;
     this.ipv6 = ipv6;
+    // No other process gets this port, so none gets this subnet.
+    int port = FreePorts.take();
     this.subnet =
         ipv6
-            ? "fdf1:%x:%x::".formatted(1 + pid % 0xffff, 1 + count)
-            : "10." + (SECOND_OCTET_FIRST + pid % SECOND_OCTET_FIRST) + "." + count + ".";
+            ? "fdf1:%x:1::".formatted(port)
+            : "10." + (SECOND_OCTET_FIRST + (port / 256) % 100) + "." + (port % 256) + ".";
   }
 
   /** Skips the test with a message if such networks cannot be made. */

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.harness;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.config.FreePorts;
@@ -21,12 +22,10 @@ import org.jspecify.annotations.Nullable;
  * one file across restarts, so that a report shows what happened before a crash.
  */
 public final class NodeProcess {
-  /** How long a node may take to stop after SIGTERM. */
-  public static final Duration TERMINATE_MAX = Duration.ofSeconds(10);
+  /** Less than a stopping node waits for a silent one. GracefulStopTest checks the real target. */
+  public static final Duration TERMINATE_MAX = Duration.ofSeconds(20);
 
   private static final int NODES_MAX = 5;
-  private static final Duration SIGNAL_MAX = Duration.ofSeconds(5);
-  private static final Duration HISTOGRAM_MAX = Duration.ofSeconds(30);
 
   private static final List<String> JAVA_OPTS =
       Stream.of(System.getProperty("flotilla.node.java-opts", "").split(" "))
@@ -191,7 +190,7 @@ public final class NodeProcess {
     Process running = process;
     if (running != null) {
       signalKill();
-      boolean gone = waitFor(running, SIGNAL_MAX);
+      boolean gone = waitFor(running, SOON);
       assertThat(gone).as("node %d is gone after SIGKILL", id).isTrue();
     }
     paused = false;
@@ -220,7 +219,7 @@ public final class NodeProcess {
   /** SIGSTOP: returns when the kernel has stopped the process. */
   void pause() {
     signal("-STOP");
-    Await.until("node " + id + " is stopped", SIGNAL_MAX, () -> state() == 'T');
+    Await.until("node " + id + " is stopped", SOON, () -> state() == 'T');
     paused = true;
   }
 
@@ -255,7 +254,7 @@ public final class NodeProcess {
   public long liveHeapBytes() {
     String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
     Script.Result histogram =
-        Script.in(folder).run(HISTOGRAM_MAX, jcmd, Long.toString(pid()), "GC.class_histogram");
+        Script.in(folder).run(SOON, jcmd, Long.toString(pid()), "GC.class_histogram");
     assertThat(histogram.lastLine()).as(histogram.output()).startsWith("Total");
     return Long.parseLong(List.of(histogram.lastLine().trim().split("\\s+", -1)).get(2));
   }
@@ -362,7 +361,7 @@ public final class NodeProcess {
   private void signal(String signal) {
     try {
       Process kill = new ProcessBuilder("kill", signal, Long.toString(pid())).inheritIO().start();
-      boolean ended = waitFor(kill, SIGNAL_MAX);
+      boolean ended = waitFor(kill, SOON);
       assertThat(ended && kill.exitValue() == 0).as("kill %s node %d", signal, id).isTrue();
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -1,9 +1,16 @@
 package io.flotilla.cluster.harness;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.cli.Main;
+import io.flotilla.cli.output.Terminal;
 import io.flotilla.node.config.FreePorts;
 import io.flotilla.proto.v1.Node;
 import io.flotilla.proto.v1.Replica;
 import io.flotilla.proto.v1.Topic;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
@@ -50,7 +57,10 @@ public final class TestCluster
     return new TestCluster(size);
   }
 
-  /** A three-node cluster shared by classes that do not damage it. Lives until the last test. */
+  /**
+   * A three-node cluster shared by classes that leave it healthy. It lives until the last test.
+   * With several forks, Maven runs each class separately, so each gets a new one.
+   */
   public static TestCluster shared() {
     return SHARED;
   }
@@ -138,7 +148,7 @@ public final class TestCluster
     machines().killAll();
   }
 
-  /** SIGTERM; the node must end with exit code 0 within ten seconds. Returns how long it took. */
+  /** SIGTERM; the node must end with exit code 0. Returns how long it took. */
   public Duration terminate(int node) {
     return node(node).terminate(NodeProcess.TERMINATE_MAX);
   }
@@ -214,7 +224,11 @@ public final class TestCluster
 
   /** Creates a topic, replicated by default, unless it is there; waits until it has leaders. */
   public Topic createTopic(String topic, int partitions) {
-    return view.createTopic(topic, partitions);
+    Topic created = view.createTopic(topic, partitions);
+    if (this == SHARED) { // In other clusters, a node may be cut off on purpose.
+      view.awaitServedByAll(created);
+    }
+    return created;
   }
 
   /** Waits until running nodes have all replicas and see each other, and metadata has a leader. */
@@ -250,6 +264,16 @@ public final class TestCluster
   /** Every replica that a responsive node knows of. */
   public List<Replica> replicas() {
     return view.describe().getReplicasList();
+  }
+
+  /** Runs the command line against this cluster, in this JVM: a new one costs over a second. */
+  public Script.Result flotilla(String... words) {
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    Map<String, String> environment = Map.of("FLOTILLA_SERVER", servers(), "HOME", "/nowhere");
+    int code =
+        Main.run(
+            words, new Terminal(InputStream.nullInputStream(), output, output, "", environment));
+    return new Script.Result(code, output.toString(StandardCharsets.UTF_8).lines().toList());
   }
 
   /** Addresses of all nodes, for clients. */
@@ -370,6 +394,8 @@ public final class TestCluster
   public void afterAll(ExtensionContext context) {
     if (this != SHARED) {
       close();
+    } else {
+      assertThat(responsive()).as("the nodes that are left for the next class").hasSize(size);
     }
   }
 
@@ -386,6 +412,10 @@ public final class TestCluster
     Runtime.getRuntime().removeShutdownHook(reaper);
     if (machines != null && !keepFolder) {
       Machines.delete(machines.folder());
+    }
+    if (this == SHARED) {
+      wires.clear();
+      machines = null;
     }
   }
 

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * data, a healthy cluster raises no alert, and a node that is down raises a paging alert.
  */
 @Tag("long")
+@Tag("alone") // Other load would raise the alert for slow publishes.
 class PrometheusTest {
   private static final int NODES = 3;
 

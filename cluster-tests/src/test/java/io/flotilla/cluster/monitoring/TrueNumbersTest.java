@@ -17,6 +17,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Metrics are correct: each value matches what the test did, and each limit is respected. */
 @Tag("long")
+@Tag("alone") // It asserts a duration.
 class TrueNumbersTest {
   private static final int SERIES_MAX = 2_500;
 

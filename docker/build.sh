@@ -2,6 +2,7 @@
 # Builds the image from this source tree:
 #   docker/build.sh [--local-base] [TAG]      TAG: flotilla/flotilla:latest by default
 #   docker/build.sh --stage-only DIR          stages the image's files from the existing build, without Docker; prints their hash
+#   docker/build.sh --base-files              does the slow part of the next --local-base in advance, without Docker
 # The base image is eclipse-temurin:25-jre, or BASE_IMAGE. --local-base builds one without a registry, from Debian's
 # packages and the JDK that runs Maven. That needs root and debootstrap. The local base is kept for later builds.
 # docs/operating/docker.md describes which parts of the image are reproducible.
@@ -11,6 +12,7 @@ cd "$(dirname "$0")/.."
 readonly TARGET=docker/target
 readonly STAGE=$TARGET/stage
 readonly LOCAL_BASE=flotilla/java
+readonly BASE_FILES=$TARGET/base.tar
 # Matches the native libraries in a jar.
 readonly LIBRARY='\.(so|a|dll|dylib|jnilib)$'
 
@@ -28,6 +30,10 @@ main() {
     [[ ! -e $folder ]] || fail "cannot stage the image in $folder" "it already exists" "give a folder that does not exist"
     stage "$folder"
     digest "$folder"
+    return
+  fi
+  if [[ "${1:-}" == --base-files ]]; then
+    base_files
     return
   fi
   if [[ "${1:-}" == --local-base ]]; then
@@ -132,6 +138,14 @@ local_base() {
     echo "using the existing base image $LOCAL_BASE; to rebuild it, first run docker rmi $LOCAL_BASE" >&2
     return
   fi
+  base_files
+  docker import --change 'ENV JAVA_HOME=/opt/java' --change 'ENV PATH=/opt/java/bin:/usr/local/bin:/usr/bin:/bin' \
+    - "$LOCAL_BASE" <"$BASE_FILES" >/dev/null
+  rm "$BASE_FILES"
+}
+
+base_files() {
+  [[ ! $BASE_FILES -nt docker/build.sh ]] || return 0
   local root=$TARGET/root java=${JAVA_HOME:-$(dirname "$(dirname "$(readlink -f "$(command -v javac)")")")}
   command -v debootstrap >/dev/null ||
     fail "cannot make a base image" "there is no debootstrap" "install it, or build without --local-base"
@@ -145,9 +159,8 @@ local_base() {
   rm -rf "$root"/var/cache/apt/* "$root"/var/lib/apt/lists/* "$root"/usr/share/{doc,man,locale}/*
   "$java/bin/jlink" --output "$root/opt/java" --generate-cds-archive --strip-debug --no-header-files --no-man-pages --compress 2 \
     --add-modules java.base,java.logging,java.management,java.naming,java.net.http,java.security.jgss,java.sql,java.xml,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.management.agent,jdk.unsupported,jdk.zipfs
-  tar -C "$root" -c . |
-    docker import --change 'ENV JAVA_HOME=/opt/java' --change 'ENV PATH=/opt/java/bin:/usr/local/bin:/usr/bin:/bin' \
-      - "$LOCAL_BASE" >/dev/null
+  tar -C "$root" -cf "$BASE_FILES.new" .
+  mv "$BASE_FILES.new" "$BASE_FILES"
   rm -rf "$root"
 }
 

@@ -28,7 +28,9 @@ import static io.flotilla.house.HouseTest.WORK;
 
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.flotilla.node.core.log.RowKind;
 import io.flotilla.node.model.Time;
+import io.flotilla.node.store.Table;
 
 /** The layers of the node up to the router: none uses a higher one. */
 final class LayerRules {
@@ -187,6 +189,15 @@ final class LayerRules {
   @ArchTest
   static final ArchRule noCyclesBetweenPackagesOfTheNode =
       slices().matching(NODE + ".(**)").should().beFreeOfCycles();
+
+  /** Rows under a tag that is not listed could collide with others, and would not be verified. */
+  @ArchTest
+  static final ArchRule onlyRowKindDividesTheDefaultColumnFamily =
+      noClasses()
+          .that()
+          .doNotBelongToAnyOf(RowKind.class, Table.class)
+          .should()
+          .accessField(Table.class, "DEFAULT");
 
   private LayerRules() {}
 }

@@ -6,6 +6,7 @@ import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.CopyPlans;
 import io.flotilla.node.core.log.KeyPrefix;
+import io.flotilla.node.core.log.RowKind;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.RaftGroupChunk;
@@ -169,7 +170,7 @@ public final class RaftGroupExport {
                 Long.BYTES));
     for (PartitionPlan one : plan.getPartitionsList()) {
       KeyPrefix prefix = prefix(snapshot, one);
-      KeyPrefix.TABLES.forEach(table -> ranges.add(range(table, prefix, one)));
+      RowKind.TABLES.forEach(table -> ranges.add(range(table, prefix, one)));
     }
     ranges.add(
         new Range(Table.RAFT, 0, LeaderTermRows.from(group), LeaderTermRows.to(group), Long.BYTES));

@@ -1,5 +1,8 @@
 package io.flotilla.node.core;
 
+import io.flotilla.node.core.log.KeyPrefix;
+import io.flotilla.node.core.log.RowKind;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import java.util.ArrayList;
@@ -21,10 +24,19 @@ public final class StoreRows {
     return rows;
   }
 
+  public static List<String> of(View view, PartitionId partition, RowKind kind) {
+    KeyPrefix prefix = KeyPrefix.of(view, partition);
+    return of(view, kind.table(), kind.from(prefix), kind.to(prefix));
+  }
+
   public static List<String> of(View view, Table table) {
+    return of(view, table, new byte[0], ABOVE_ALL);
+  }
+
+  private static List<String> of(View view, Table table, byte[] from, byte[] to) {
     HexFormat hex = HexFormat.of();
     List<String> rows = new ArrayList<>();
-    try (View.Cursor cursor = view.scan(table, new byte[0], ABOVE_ALL)) {
+    try (View.Cursor cursor = view.scan(table, from, to)) {
       while (cursor.next()) {
         rows.add(table + " " + hex.formatHex(cursor.key()) + "=" + hex.formatHex(cursor.value()));
       }

@@ -90,7 +90,7 @@ class MutantsTest {
   @EnumSource(
       value = Table.class,
       mode = EnumSource.Mode.EXCLUDE,
-      names = {"RAFT", "PLACES", "QUEUES"})
+      names = {"RAFT", "PLACES", "DEFAULT"})
   void rebuildingWithoutATableIsDetected(Table table) {
     isFoundOut(() -> Mutants.snapshotForgets(table), Invariant.O7);
   }

@@ -106,7 +106,7 @@ final class ScheduleSimulation {
           }
         }
         if (mutant == Mutant.REBUILDS_WITHOUT_THE_ROWS) {
-          batch.deleteRange(Table.QUEUES, Keys.FIRST, Keys.last());
+          batch.deleteRange(Table.DEFAULT, Keys.FIRST, Keys.last());
         }
         store.commit(batch);
       }
@@ -158,7 +158,7 @@ final class ScheduleSimulation {
       }
     }
     ledger.requireNoneWaits();
-    assertThat(leader.rows(Table.QUEUES)).as("all names are forgotten").isEmpty();
+    assertThat(leader.rows(Table.DEFAULT)).as("all names are forgotten").isEmpty();
     return ledger.published;
   }
 
@@ -188,7 +188,7 @@ final class ScheduleSimulation {
 
   private void changeLeader() {
     follower.catchUp();
-    for (Table table : List.of(Table.QUEUES, Table.EVENTS, Table.PARTITIONS)) {
+    for (Table table : List.of(Table.DEFAULT, Table.EVENTS, Table.PARTITIONS)) {
       assertThat(follower.rows(table)).as("replicas agree").isEqualTo(leader.rows(table));
     }
     Copy former = leader;

@@ -6,7 +6,6 @@ import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import java.nio.ByteBuffer;
-import java.util.List;
 
 /**
  * The key prefix of a partition's rows in this node's store. A partition has many possible
@@ -17,25 +16,6 @@ import java.util.List;
  * @param events the same for table EVENTS. It differs after a rebuild that has kept the events
  */
 public record KeyPrefix(long number, long events) {
-
-  /**
-   * The tables whose keys start with this prefix. Every stored partition has a row in the first.
-   */
-  public static final List<Table> TABLES =
-      List.of(
-          Table.PARTITIONS,
-          Table.EVENTS,
-          Table.TIMES,
-          Table.MARKS,
-          Table.HISTORIES,
-          Table.PRODUCERS,
-          Table.PRODUCER_USERS,
-          Table.KEYS,
-          Table.SUPERSEDED,
-          Table.TOMBSTONES,
-          Table.COMMITTED_OFFSETS,
-          Table.GROUPS,
-          Table.QUEUES);
 
   private static final int GENERATION_BITS = 11;
   private static final long GENERATIONS = 1L << GENERATION_BITS;
@@ -110,7 +90,7 @@ public record KeyPrefix(long number, long events) {
   }
 
   void clearExceptEvents(WriteBatch batch) {
-    TABLES.stream()
+    RowKind.TABLES.stream()
         .filter(table -> table != Table.EVENTS)
         .forEach(table -> batch.deleteRange(table, from(), to()));
   }

@@ -295,7 +295,7 @@ public final class LogReader {
   public static void dropPartition(PartitionId partition, WriteBatch batch) {
     byte[] from = Keys.of(KeyPrefix.first(partition).number());
     byte[] to = Keys.of(KeyPrefix.afterAll(partition));
-    KeyPrefix.TABLES.forEach(table -> batch.deleteRange(table, from, to));
+    RowKind.TABLES.forEach(table -> batch.deleteRange(table, from, to));
     batch.delete(Table.PLACES, Keys.of(partition.toLong()));
   }
 

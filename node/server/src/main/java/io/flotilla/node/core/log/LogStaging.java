@@ -95,7 +95,7 @@ public final class LogStaging implements Staging {
       addCarried(block);
       return;
     }
-    if (!KeyPrefix.TABLES.contains(table)) {
+    if (!RowKind.TABLES.contains(table)) {
       throw corrupt("rows of table " + table + " belong to no partition");
     }
     try {

@@ -1,5 +1,7 @@
 package io.flotilla.node.core.log;
 
+import static io.flotilla.node.core.log.RowKind.SCHEDULED_BY_DUE_TIME;
+import static io.flotilla.node.core.log.RowKind.SCHEDULED_BY_EXPIRY;
 import static io.flotilla.proto.state.v1.ScheduledStage.SCHEDULED_STAGE_CANCELLED;
 import static io.flotilla.proto.state.v1.ScheduledStage.SCHEDULED_STAGE_PUBLISHED;
 import static io.flotilla.proto.state.v1.ScheduledStage.SCHEDULED_STAGE_UNKNOWN;
@@ -228,7 +230,7 @@ public final class ScheduleChanges {
     long left = Math.min(command.getBytesMax(), STEP_BYTES_MAX);
     ScheduleOutcome.Builder done = outcome.getScheduleBuilder();
     if (state.hasFirstDue() && !command.getForgetOnly()) {
-      for (ScheduledPlace at : reached(ScheduleRows.DUE, state.getFirstDue(), nowMs, left)) {
+      for (ScheduledPlace at : reached(SCHEDULED_BY_DUE_TIME, state.getFirstDue(), nowMs, left)) {
         if (left <= 0) {
           outcome.setMore(true);
           return;
@@ -249,7 +251,7 @@ public final class ScheduleChanges {
   private void forget(long nowMs, long bytesMax) {
     long left = bytesMax;
     ScheduledPlace first = state.getFirstForgotten();
-    for (ScheduledPlace at : reached(ScheduleRows.FORGOTTEN, first, nowMs, left)) {
+    for (ScheduledPlace at : reached(SCHEDULED_BY_EXPIRY, first, nowMs, left)) {
       if (left <= 0) {
         outcome.setMore(true);
         return;
@@ -261,7 +263,8 @@ public final class ScheduleChanges {
   }
 
   /** The first rows of an index whose time has come: more than the bytes allow, or all. */
-  private List<ScheduledPlace> reached(int index, ScheduledPlace first, long nowMs, long bytes) {
+  private List<ScheduledPlace> reached(
+      RowKind index, ScheduledPlace first, long nowMs, long bytes) {
     List<ScheduledPlace> places = new ArrayList<>();
     if (first.getTimeUnixMs() <= nowMs) {
       writes.rows.visit(

@@ -1,9 +1,12 @@
 package io.flotilla.node.core.log;
 
+import static io.flotilla.node.core.log.RowKind.SCHEDULED;
+import static io.flotilla.node.core.log.RowKind.SCHEDULED_BY_DUE_TIME;
+import static io.flotilla.node.core.log.RowKind.SCHEDULED_BY_NAME;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.store.Keys;
-import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.ImportScheduled;
 import io.flotilla.proto.state.v1.ScheduleState;
@@ -15,23 +18,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a partition's scheduled events. After the partition's prefix, a key has its kind, and then:
- *
- * <pre>
- * 1  number                  → ScheduledRow
- * 2  name                    → number
- * 3  due time, number        → nothing; for rows that wait
- * 4  time to forget, number  → nothing; for the other rows
- * </pre>
- *
- * Immutable; any thread.
+ * Reads a partition's scheduled events: the rows of {@link RowKind#SCHEDULED}, and their three
+ * indexes. Immutable; any thread.
  */
 public final class ScheduleRows {
-
-  static final int ROWS = 1;
-  static final int NAMES = 2;
-  static final int DUE = 3;
-  static final int FORGOTTEN = 4;
 
   /** About what a name takes on the disk, with its indexes and without its event. */
   private static final int NAME_BYTES = 128;
@@ -57,17 +47,14 @@ public final class ScheduleRows {
     return ScheduledPlace.newBuilder().setTimeUnixMs(timeMs).setNumber(number).build();
   }
 
-  byte[] key(int kind, byte[] rest) {
-    return prefix.key(ByteBuffer.allocate(1 + rest.length).put((byte) kind).put(rest).array());
-  }
-
-  byte[] key(int kind, ScheduledPlace at) {
-    return key(kind, Keys.of(at.getTimeUnixMs(), at.getNumber()));
+  /** The key in an index by time. */
+  static byte[] key(ScheduledPlace at) {
+    return Keys.of(at.getTimeUnixMs(), at.getNumber());
   }
 
   /** Null if the row was replaced or forgotten. */
   public @Nullable ScheduledRow row(long number) {
-    byte[] row = view.get(Table.QUEUES, key(ROWS, Keys.of(number)));
+    byte[] row = SCHEDULED.get(view, prefix, Keys.of(number));
     return row == null ? null : parse(row);
   }
 
@@ -81,14 +68,17 @@ public final class ScheduleRows {
   }
 
   @Nullable ScheduledRow named(ByteString name) {
-    byte[] number = view.get(Table.QUEUES, key(NAMES, name.toByteArray()));
+    byte[] number = SCHEDULED_BY_NAME.get(view, prefix, name.toByteArray());
     return number == null ? null : indexed(Keys.number(number, 0));
   }
 
   /** Visits the waiting rows from a place on, for as long as the visitor returns true. */
   public void waiting(ScheduleState state, ScheduledPlace from, Predicate<ScheduledPlace> visitor) {
     if (state.hasFirstDue()) {
-      visit(DUE, isBefore(from, state.getFirstDue()) ? state.getFirstDue() : from, visitor);
+      visit(
+          SCHEDULED_BY_DUE_TIME,
+          isBefore(from, state.getFirstDue()) ? state.getFirstDue() : from,
+          visitor);
     }
   }
 
@@ -99,8 +89,8 @@ public final class ScheduleRows {
   }
 
   /** Callers begin at the first row or later, because the store is slow to pass deleted rows. */
-  void visit(int index, ScheduledPlace from, Predicate<ScheduledPlace> visitor) {
-    try (View.Cursor rows = view.scan(Table.QUEUES, key(index, from), key(index + 1, Keys.FIRST))) {
+  void visit(RowKind index, ScheduledPlace from, Predicate<ScheduledPlace> visitor) {
+    try (View.Cursor rows = scan(index, key(from))) {
       boolean more = true;
       while (more && rows.next()) {
         ByteBuffer key = ByteBuffer.wrap(rows.key()).position(Long.BYTES + 1);
@@ -113,8 +103,7 @@ public final class ScheduleRows {
   public ImportScheduled page(ScheduleState state, long after, int bytesMax) {
     ImportScheduled.Builder page = ImportScheduled.newBuilder().setAfterNumber(after);
     long bytes = 0;
-    try (View.Cursor rows =
-        view.scan(Table.QUEUES, key(ROWS, Keys.of(after + 1)), key(NAMES, Keys.FIRST))) {
+    try (View.Cursor rows = scan(SCHEDULED, Keys.of(after + 1))) {
       while (rows.next()) {
         byte[] stored = rows.value();
         bytes += stored.length;
@@ -126,6 +115,10 @@ public final class ScheduleRows {
       }
     }
     return page.setLastNumber(state.getMark().getLastNumber()).build();
+  }
+
+  private View.Cursor scan(RowKind kind, byte[] from) {
+    return view.scan(kind.table(), kind.key(prefix, from), kind.to(prefix));
   }
 
   private ScheduledRow parse(byte[] row) {

@@ -1,7 +1,11 @@
 package io.flotilla.node.core.log;
 
+import static io.flotilla.node.core.log.RowKind.SCHEDULED;
+import static io.flotilla.node.core.log.RowKind.SCHEDULED_BY_DUE_TIME;
+import static io.flotilla.node.core.log.RowKind.SCHEDULED_BY_EXPIRY;
+import static io.flotilla.node.core.log.RowKind.SCHEDULED_BY_NAME;
+
 import io.flotilla.node.store.Keys;
-import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.ScheduleMark;
 import io.flotilla.proto.state.v1.ScheduleState;
@@ -20,6 +24,7 @@ final class ScheduleWrites {
 
   final ScheduleRows rows;
   final ScheduleState.Builder state;
+  private final KeyPrefix prefix;
   private final WriteBatch batch;
   private boolean firstDueRemoved;
   private boolean firstForgottenRemoved;
@@ -27,6 +32,7 @@ final class ScheduleWrites {
   ScheduleWrites(KeyPrefix prefix, ScheduleState before, WriteBatch batch) {
     this.rows = new ScheduleRows(batch, prefix);
     this.state = before.toBuilder();
+    this.prefix = prefix;
     this.batch = batch;
   }
 
@@ -34,21 +40,13 @@ final class ScheduleWrites {
     return row.getStage() == ScheduledStage.SCHEDULED_STAGE_WAITING;
   }
 
-  private static ScheduledPlace prefix(ScheduledRow row) {
+  private static ScheduledPlace place(ScheduledRow row) {
     return ScheduleRows.at(
         waits(row) ? row.getDueUnixMs() : row.getForgetUnixMs(), row.getNumber());
   }
 
-  private byte[] timeKey(ScheduledRow row) {
-    return rows.key(waits(row) ? ScheduleRows.DUE : ScheduleRows.FORGOTTEN, prefix(row));
-  }
-
-  private byte[] nameKey(ScheduledRow row) {
-    return rows.key(ScheduleRows.NAMES, row.getName().toByteArray());
-  }
-
-  private byte[] rowKey(ScheduledRow row) {
-    return rows.key(ScheduleRows.ROWS, Keys.of(row.getNumber()));
+  private static RowKind timeIndex(ScheduledRow row) {
+    return waits(row) ? SCHEDULED_BY_DUE_TIME : SCHEDULED_BY_EXPIRY;
   }
 
   /** Adds a row with the next number. */
@@ -60,12 +58,12 @@ final class ScheduleWrites {
 
   /** Adds a row whose number is higher than all so far, and whose name has no row. */
   void put(ScheduledRow row) {
-    batch.put(Table.QUEUES, rowKey(row), row.toByteArray());
-    batch.put(Table.QUEUES, nameKey(row), Keys.of(row.getNumber()));
-    batch.put(Table.QUEUES, timeKey(row), NOTHING);
+    SCHEDULED.put(batch, prefix, Keys.of(row.getNumber()), row.toByteArray());
+    SCHEDULED_BY_NAME.put(batch, prefix, row.getName().toByteArray(), Keys.of(row.getNumber()));
+    timeIndex(row).put(batch, prefix, ScheduleRows.key(place(row)), NOTHING);
     state.getMarkBuilder().setLastNumber(row.getNumber());
     count(row, 1);
-    ScheduledPlace at = prefix(row);
+    ScheduledPlace at = place(row);
     if (waits(row)) {
       if (!state.hasFirstDue() || ScheduleRows.isBefore(at, state.getFirstDue())) {
         state.setFirstDue(at);
@@ -76,9 +74,9 @@ final class ScheduleWrites {
   }
 
   void remove(ScheduledRow row) {
-    batch.delete(Table.QUEUES, rowKey(row));
-    batch.delete(Table.QUEUES, nameKey(row));
-    batch.delete(Table.QUEUES, timeKey(row));
+    SCHEDULED.delete(batch, prefix, Keys.of(row.getNumber()));
+    SCHEDULED_BY_NAME.delete(batch, prefix, row.getName().toByteArray());
+    timeIndex(row).delete(batch, prefix, ScheduleRows.key(place(row)));
     count(row, -1);
     firstDueRemoved |= row.getNumber() == state.getFirstDue().getNumber();
     firstForgottenRemoved |= row.getNumber() == state.getFirstForgotten().getNumber();
@@ -98,10 +96,7 @@ final class ScheduleWrites {
   }
 
   void removeAll() {
-    batch.deleteRange(
-        Table.QUEUES,
-        rows.key(ScheduleRows.ROWS, Keys.FIRST),
-        rows.key(ScheduleRows.FORGOTTEN + 1, Keys.FIRST));
+    batch.deleteRange(SCHEDULED.table(), SCHEDULED.from(prefix), SCHEDULED_BY_EXPIRY.to(prefix));
     int discards = state.getDiscards();
     state.clear().setDiscards(discards + 1);
   }
@@ -111,17 +106,17 @@ final class ScheduleWrites {
     if (state.getMark().getWaitingEvents() == 0) {
       state.clearFirstDue();
     } else if (firstDueRemoved) {
-      first(ScheduleRows.DUE, state.getFirstDue(), state::setFirstDue);
+      first(SCHEDULED_BY_DUE_TIME, state.getFirstDue(), state::setFirstDue);
     }
     if (state.getEndedRows() == 0) {
       state.clearFirstForgotten();
     } else if (firstForgottenRemoved) {
-      first(ScheduleRows.FORGOTTEN, state.getFirstForgotten(), state::setFirstForgotten);
+      first(SCHEDULED_BY_EXPIRY, state.getFirstForgotten(), state::setFirstForgotten);
     }
     return state.build();
   }
 
-  private void first(int index, ScheduledPlace from, Consumer<ScheduledPlace> found) {
+  private void first(RowKind index, ScheduledPlace from, Consumer<ScheduledPlace> found) {
     rows.visit(
         index,
         from,

@@ -1,9 +1,10 @@
 package io.flotilla.node.core.log;
 
+import static io.flotilla.node.core.log.RowKind.WORK;
+
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import io.flotilla.node.model.PartitionId;
-import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.Attempts;
@@ -23,9 +24,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a work group's rows in a partition. After the partition's prefix, a key has a zero byte,
- * the length of the group's name and the name. Then comes 0 and a block's number for a WorkBlock,
- * or 1 and an offset for Attempts. Immutable; any thread.
+ * Reads a work group's rows in a partition. A key of {@link RowKind#WORK} has the length of the
+ * group's name and the name. Then comes 0 and a block's number for a WorkBlock, or 1 and an offset
+ * for Attempts. Immutable; any thread.
  */
 public final class WorkRows {
   /** The offsets in one block. */
@@ -61,10 +62,10 @@ public final class WorkRows {
         + Math.max(0, endOffset - scanned);
   }
 
-  private byte[] key(int kind, long number) {
-    ByteBuffer rest = ByteBuffer.allocate(3 + name.length + Long.BYTES);
-    rest.put((byte) 0).put((byte) name.length).put(name).put((byte) kind).putLong(number);
-    return prefix.key(rest.array());
+  private byte[] key(int section, long number) {
+    ByteBuffer rest = ByteBuffer.allocate(2 + name.length + Long.BYTES);
+    rest.put((byte) name.length).put(name).put((byte) section).putLong(number);
+    return WORK.key(prefix, rest.array());
   }
 
   private static long number(byte[] key) {
@@ -73,7 +74,7 @@ public final class WorkRows {
 
   /** The block with the offsets from {@code number * BLOCK_OFFSETS} on. */
   public WorkBlock block(long number) {
-    byte[] row = view.get(Table.QUEUES, key(BLOCKS, number));
+    byte[] row = view.get(WORK.table(), key(BLOCKS, number));
     return row == null ? WorkBlock.getDefaultInstance() : parse(WorkBlock.parser(), row);
   }
 
@@ -109,7 +110,7 @@ public final class WorkRows {
   public List<Lease> leases(OffsetState row) {
     List<Lease> leases = new ArrayList<>();
     byte[] from = key(BLOCKS, row.getOffset() / BLOCK_OFFSETS);
-    try (View.Cursor rows = view.scan(Table.QUEUES, from, key(ATTEMPTS, 0))) {
+    try (View.Cursor rows = view.scan(WORK.table(), from, key(ATTEMPTS, 0))) {
       while (leases.size() < row.getWork().getLeasedEvents() && rows.next()) {
         leases.addAll(parse(WorkBlock.parser(), rows.value()).getLeasesList());
       }
@@ -125,7 +126,7 @@ public final class WorkRows {
 
   /** What has happened to an open event; null if it has had no attempt. */
   public @Nullable Attempts attempts(long offset) {
-    byte[] row = view.get(Table.QUEUES, key(ATTEMPTS, offset));
+    byte[] row = view.get(WORK.table(), key(ATTEMPTS, offset));
     return row == null ? null : parse(Attempts.parser(), row);
   }
 
@@ -134,9 +135,9 @@ public final class WorkRows {
     return rows(ATTEMPTS, Attempts.parser(), fromOffset, countMax);
   }
 
-  private <T> NavigableMap<Long, T> rows(int kind, Parser<T> parser, long from, int countMax) {
+  private <T> NavigableMap<Long, T> rows(int section, Parser<T> parser, long from, int countMax) {
     NavigableMap<Long, T> found = new TreeMap<>();
-    try (View.Cursor rows = view.scan(Table.QUEUES, key(kind, from), key(kind + 1, 0))) {
+    try (View.Cursor rows = view.scan(WORK.table(), key(section, from), key(section + 1, 0))) {
       while (found.size() < countMax && rows.next()) {
         found.put(number(rows.key()), parse(parser, rows.value()));
       }
@@ -155,20 +156,20 @@ public final class WorkRows {
 
   void put(long number, WorkBlock block, WriteBatch batch) {
     if (block.getOpen().isEmpty()) {
-      batch.delete(Table.QUEUES, key(BLOCKS, number));
+      batch.delete(WORK.table(), key(BLOCKS, number));
     } else {
-      batch.put(Table.QUEUES, key(BLOCKS, number), block.toByteArray());
+      batch.put(WORK.table(), key(BLOCKS, number), block.toByteArray());
     }
   }
 
   void put(long offset, Optional<Attempts> attempts, WriteBatch batch) {
     attempts.ifPresentOrElse(
-        row -> batch.put(Table.QUEUES, key(ATTEMPTS, offset), row.toByteArray()),
-        () -> batch.delete(Table.QUEUES, key(ATTEMPTS, offset)));
+        row -> batch.put(WORK.table(), key(ATTEMPTS, offset), row.toByteArray()),
+        () -> batch.delete(WORK.table(), key(ATTEMPTS, offset)));
   }
 
   /** Deletes all rows of the group. */
   void clear(WriteBatch batch) {
-    batch.deleteRange(Table.QUEUES, key(BLOCKS, 0), key(ATTEMPTS + 1, 0));
+    batch.deleteRange(WORK.table(), key(BLOCKS, 0), key(ATTEMPTS + 1, 0));
   }
 }

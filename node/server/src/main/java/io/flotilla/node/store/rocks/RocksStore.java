@@ -165,9 +165,7 @@ public final class RocksStore implements Store {
   }
 
   private static byte[] familyName(Table table) {
-    return table == Table.QUEUES
-        ? RocksDB.DEFAULT_COLUMN_FAMILY
-        : table.name().toLowerCase(Locale.ROOT).getBytes(StandardCharsets.UTF_8);
+    return table.name().toLowerCase(Locale.ROOT).getBytes(StandardCharsets.UTF_8);
   }
 
   private static String openFailure(Path directory, RocksDBException e) {

@@ -130,7 +130,7 @@ class EventCopyTest {
     /** All rows of partitions, whatever their key prefix. So leftovers count, too. */
     List<String> rows() {
       List<String> all = new ArrayList<>();
-      for (Table table : KeyPrefix.TABLES) {
+      for (Table table : RowKind.TABLES) {
         try (View.Cursor rows = store.scan(table, Keys.FIRST, Keys.last())) {
           while (rows.next()) {
             long prefix = Keys.number(rows.key(), 0);

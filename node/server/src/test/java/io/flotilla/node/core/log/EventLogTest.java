@@ -121,7 +121,7 @@ class EventLogTest {
       assertThat(machine.append(P0, bad).getError())
           .isEqualTo(ErrorReason.ERROR_REASON_INVALID_ARGUMENT);
     }
-    KeyPrefix.TABLES.forEach(table -> assertThat(StoreRows.of(machine.store, table)).isEmpty());
+    RowKind.TABLES.forEach(table -> assertThat(StoreRows.of(machine.store, table)).isEmpty());
   }
 
   @Test

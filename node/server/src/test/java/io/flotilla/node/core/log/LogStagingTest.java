@@ -44,7 +44,7 @@ class LogStagingTest {
     carried.add(Keys.of(id.toLong()), 0, new byte[0]);
     staging.add(Table.CARRIED, 0, ByteString.copyFrom(carried.toBytes()));
     KeyPrefix prefix = KeyPrefix.of(peer.store, id);
-    for (Table table : KeyPrefix.TABLES) {
+    for (Table table : RowKind.TABLES) {
       RowBlock block = new RowBlock();
       try (View.Cursor rows = peer.store.scan(table, prefix.from(), prefix.to())) {
         while (rows.next()) {
@@ -116,7 +116,7 @@ class LogStagingTest {
     assertThat(new WorkRows(old.store, P0, "g").blocks(0, 10))
         .hasSize(2)
         .isEqualTo(new WorkRows(peer.store, P0, "g").blocks(0, 10));
-    assertThat(StoreRows.of(old.store, Table.QUEUES)).hasSize(2);
+    assertThat(StoreRows.of(old.store, Table.DEFAULT)).hasSize(2);
   }
 
   @Test

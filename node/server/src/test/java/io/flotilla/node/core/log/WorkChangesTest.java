@@ -176,7 +176,7 @@ class WorkChangesTest {
     apply(source, work(source).addReleased(256));
     assertThat(row(source).getOffset()).isEqualTo(END - 4);
     assertThat(row(source).getWork().getExpiredEvents()).as("6 were not scanned").isEqualTo(46);
-    assertThat(StoreRows.of(source.store, Table.QUEUES)).isEmpty();
+    assertThat(StoreRows.of(source.store, Table.DEFAULT)).isEmpty();
   }
 
   @Test
@@ -188,7 +188,7 @@ class WorkChangesTest {
       failures.addFailed(parked(open[i], "reason " + i));
     }
     apply(source, failures);
-    List<String> withoutLease = StoreRows.of(source.store, Table.QUEUES);
+    List<String> withoutLease = StoreRows.of(source.store, Table.DEFAULT);
     apply(source, work(source).addLeases(lease(open[500])));
 
     List<ImportWork> pages = restoreTheOffset();
@@ -197,7 +197,7 @@ class WorkChangesTest {
     assertThat(row(target).getWork().getScannedOffset()).as("all is still open").isEqualTo(7);
     Stream.of(0, 0, 1, 2, 1).forEach(number -> restore(pages.get(number).toBuilder()));
 
-    assertThat(StoreRows.of(target.store, Table.QUEUES)).isEqualTo(withoutLease);
+    assertThat(StoreRows.of(target.store, Table.DEFAULT)).isEqualTo(withoutLease);
     assertThat(row(target).getOffset()).isEqualTo(7);
     assertThat(row(target).getWork().toBuilder().clearVersion().build())
         .isEqualTo(
@@ -208,7 +208,7 @@ class WorkChangesTest {
                 .build());
 
     restoreTheOffset(); // A standby's next point replaces them.
-    assertThat(StoreRows.of(target.store, Table.QUEUES)).isEmpty();
+    assertThat(StoreRows.of(target.store, Table.DEFAULT)).isEmpty();
   }
 
   @Test

@@ -35,7 +35,7 @@ record ScheduledWork(World world, SimCluster cluster) {
     }
   }
 
-  private void change(PartitionId id, boolean adds) {
+  void change(PartitionId id, boolean adds) {
     PartitionCommand.Builder command = PartitionCommand.newBuilder();
     ScheduleCommand.Builder change = command.getScheduleBuilder();
     change.setName(new ScheduledName("" + world.random.nextInt(8), null).hash());
@@ -56,7 +56,7 @@ record ScheduledWork(World world, SimCluster cluster) {
     cluster.apply(id, command.setAgreedTimeUnixMs(world.nowMs));
   }
 
-  private void publish(PartitionId id) {
+  void publish(PartitionId id) {
     PartitionCommand.Builder command = PartitionCommand.newBuilder();
     command.setAgreedTimeUnixMs(world.nowMs).getPublishDueBuilder().setBytesMax(1);
     if (cluster.apply(id, command).getSchedule().getPublishedEvents() > 0) {

@@ -64,6 +64,17 @@ final class Target implements RestoreTarget {
     return new Target(world, folder, point, RestoreJob.newBuilder().setFollow(true));
   }
 
+  /** Restores a point in a world without faults, and compacts the result. */
+  static SimCluster restored(World world, PointName point) {
+    Target target = new Target(world, world.folder(), point, RestoreJob.newBuilder());
+    Restorer restorer = new Restorer(target.number, target.folder, target, context(world));
+    while (!target.job().getEnded()) {
+      restorer.step();
+    }
+    target.compact();
+    return target.cluster;
+  }
+
   static RestoreContext context(World world) {
     StoredTopicSettings defaults = StoredTopicSettings.getDefaultInstance();
     return new RestoreContext(Runnable::run, Runnable::run, 512, 1 << 20, defaults, world);

@@ -107,7 +107,7 @@ record Workload(World world, Source source) {
   }
 
   /** A worker writes its output, and then commits its input. */
-  private void work(String group, PartitionId input, PartitionId output) {
+  void work(String group, PartitionId input, PartitionId output) {
     if (!cluster().born.containsKey(group)) {
       ConsumerGroupCommand.Builder open =
           ConsumerGroupCommand.newBuilder().setOpen(OpenGroup.getDefaultInstance());

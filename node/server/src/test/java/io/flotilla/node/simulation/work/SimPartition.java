@@ -204,9 +204,9 @@ final class SimPartition {
 
   private void deleteTheLastRow() {
     try (WriteBatch batch = store().newBatch();
-        View.Cursor rows = store().scanBackward(Table.QUEUES, new byte[0], new byte[] {-1})) {
+        View.Cursor rows = store().scanBackward(Table.DEFAULT, new byte[0], new byte[] {-1})) {
       if (rows.next()) {
-        batch.delete(Table.QUEUES, rows.key());
+        batch.delete(Table.DEFAULT, rows.key());
       }
       store().commit(batch);
     }

@@ -1,0 +1,76 @@
+package io.flotilla.node.simulation.backup;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.node.backup.format.PointName;
+import io.flotilla.node.core.StoreRows;
+import io.flotilla.node.core.log.Machine;
+import io.flotilla.node.core.log.RowKind;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.state.v1.Cleanup;
+import io.flotilla.proto.state.v1.CreateTopic;
+import io.flotilla.proto.state.v1.OffsetCommand;
+import io.flotilla.proto.state.v1.PartitionCommand;
+import org.junit.jupiter.api.Test;
+
+/** A backup and a restore treat each kind of row as {@link RowKind} declares. */
+class RestoredRowsTest {
+  private final World world = new World(1, null);
+  private final SimCluster cluster = new SimCluster(world);
+  private final Source source = new Source(world, cluster);
+
+  /** Writes rows of every kind that a restore copies. Add the command of a new kind here. */
+  private void useEveryFeature(PartitionId id) {
+    new Workload(world, source).work("readers", id, id);
+    ScheduledWork scheduled = new ScheduledWork(world, cluster);
+    for (int i = 0; i < 5; i++) {
+      scheduled.change(id, true);
+    }
+    scheduled.publish(id);
+    leaveAnEventOpen(id);
+    cluster.apply(id, Machine.of(id, Machine.sent(1, 0, 0, 1)).toBuilder());
+  }
+
+  private void leaveAnEventOpen(PartitionId id) {
+    PartitionCommand.Builder command = PartitionCommand.newBuilder();
+    OffsetCommand.Builder group = command.getCommittedOffsetBuilder();
+    group.setGroup("readers").setGeneration(2).getClaimBuilder().getWorkBuilder();
+    long version = cluster.apply(id, command).getCommittedOffset().getWork().getVersion();
+    group.getWorkBuilder().setVersion(version).setScannedOffset(1).addFoundBuilder().setCount(1);
+    cluster.apply(id, command);
+  }
+
+  private static boolean has(SimCluster in, RowKind kind) {
+    return in.image().groups().values().stream()
+        .flatMap(group -> group.partitions().stream())
+        .anyMatch(id -> !StoreRows.of(in.log(id).store, id, kind).isEmpty());
+  }
+
+  @Test
+  void eachKindIsCopiedRebuiltOrDropped() {
+    world.faults.clear();
+    cluster.createCoordinators();
+    CreateTopic.Builder topic = CreateTopic.newBuilder().setName("orders").setPartitions(1);
+    topic.getSettingsBuilder().setCleanup(Cleanup.CLEANUP_COMPACT);
+    cluster.create(topic);
+    PartitionId id = cluster.partitions().get(0);
+    useEveryFeature(id);
+    world.folder().create();
+    source.start(120_000);
+    PointName point = requireNonNull(requireNonNull(source.director().round(true)).point());
+    cluster.compact(id, Long.MAX_VALUE);
+
+    SimCluster restored = Target.restored(world, point);
+
+    for (RowKind kind : RowKind.values()) {
+      boolean expected =
+          switch (kind.restore()) {
+            case COPIES -> true;
+            case REBUILDS -> has(cluster, kind);
+            case DROPS -> false;
+          };
+      assertThat(has(restored, kind)).as("a restored cluster has %s", kind).isEqualTo(expected);
+    }
+  }
+}

@@ -37,7 +37,10 @@ public record ReplicaVerification(
     DIFFERENT,
     /** Holds a batch that cannot be read, or fails its checksum. */
     CORRUPT,
-    /** Equal so far, but has not yet applied the log up to the end, or the last compaction step. */
+    /**
+     * Equal so far, but has not yet applied the log up to the end, or the last compaction step.
+     * Also if only its events could be compared.
+     */
     BEHIND,
     /** Its node does not answer, or has not opened the replica. */
     UNREACHABLE

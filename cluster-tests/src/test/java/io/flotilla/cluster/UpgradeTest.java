@@ -257,6 +257,8 @@ class UpgradeTest {
         workload.awaitAcknowledged(SOME, SOON);
         History orders = Verdict.sound(cluster, workload);
         assertThat(orders.writes()).filteredOn(write -> write.outcome() != Outcome.OK).isEmpty();
+        run(cluster, 0, "all equal", "verify", "orders");
+        run(cluster, 0, "all equal", "verify", "letters");
         backUpAndRestore(cluster, orders);
       }
     }

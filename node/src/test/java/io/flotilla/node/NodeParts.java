@@ -1,6 +1,7 @@
 package io.flotilla.node;
 
 import io.flotilla.node.router.Router;
+import io.flotilla.node.store.Store;
 
 /** Gives tests in other packages the parts of a node that listeners must not use. */
 public final class NodeParts {
@@ -9,5 +10,9 @@ public final class NodeParts {
 
   public static Router router(FlotillaNode node) {
     return node.router;
+  }
+
+  public static Store store(FlotillaNode node) {
+    return node.store;
   }
 }

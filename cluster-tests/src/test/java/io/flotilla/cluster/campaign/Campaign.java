@@ -12,6 +12,7 @@ import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.FullLoad;
 import io.flotilla.cluster.workload.JobLoad;
 import io.flotilla.cluster.workload.OldTopics;
+import io.flotilla.cluster.workload.ReplicaDump;
 import io.flotilla.cluster.workload.Target;
 import io.flotilla.cluster.workload.TieredLoad;
 import io.flotilla.proto.v1.BackupPoint;
@@ -193,12 +194,15 @@ final class Campaign {
       Duration caughtUp = Duration.ZERO;
       try {
         caughtUp = hurt(rounds, load, tiered, jobs, stage);
+        stuck.addAll(ReplicaDump.verify(cluster, topic));
         if (jobs != null) {
           stuck.addAll(WorkCheck.check(jobs.record()));
+          stuck.addAll(ReplicaDump.verify(cluster, topic + "-jobs"));
         }
         if (backup != null && first != null && tiered != null) {
           History evicted = tiered.record();
           stuck.addAll(Checker.check(evicted));
+          stuck.addAll(ReplicaDump.verify(cluster, tiered.topic()));
           last.put(tiered.topic(), evicted);
           backup.check(first, load.history().acknowledged());
         }

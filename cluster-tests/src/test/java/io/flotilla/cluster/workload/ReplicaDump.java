@@ -1,8 +1,12 @@
 package io.flotilla.cluster.workload;
 
+import com.google.common.collect.Iterators;
 import io.flotilla.cluster.check.History;
 import io.flotilla.cluster.check.Seen;
+import io.flotilla.cluster.check.Violation;
+import io.flotilla.cluster.check.Violation.Invariant;
 import io.flotilla.cluster.harness.Await;
+import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.harness.Wire;
 import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.ReceivedEvent;
@@ -12,6 +16,7 @@ import io.flotilla.proto.v1.DescribeTopicRequest;
 import io.flotilla.proto.v1.Partition;
 import io.flotilla.proto.v1.SubscribeRequest;
 import io.flotilla.proto.v1.SubscribeResponse;
+import io.flotilla.proto.v1.VerifyPartitionRequest;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
@@ -69,6 +74,40 @@ public final class ReplicaDump {
         history.digest(partition.getNumber(), node + shift, digest(events));
       }
     }
+  }
+
+  /** Has the nodes compare all rows of a topic's replicas. Waits for replicas that lag. */
+  public static List<Violation> verify(TestCluster cluster, String topic) {
+    Duration limit = Duration.ofSeconds(DUMP_SECONDS_MAX);
+    List<Violation> violations = new ArrayList<>();
+    for (Partition partition : partitions(cluster.anyWire(), topic)) {
+      var request =
+          VerifyPartitionRequest.newBuilder()
+              .setTopic(topic)
+              .setPartition(partition.getNumber())
+              .build();
+      String name = topic + "-" + partition.getNumber();
+      Await.untilNone(
+          "all replicas of " + name + " are compared",
+          limit,
+          () -> {
+            var admin =
+                cluster.anyWire().admin().withDeadlineAfter(DUMP_SECONDS_MAX, TimeUnit.SECONDS);
+            List<String> lagging = new ArrayList<>();
+            for (var replica :
+                Iterators.getLast(admin.verifyPartition(request)).getReplicasList()) {
+              switch (replica.getVerdict()) {
+                case REPLICA_VERDICT_EQUAL -> {}
+                case REPLICA_VERDICT_BEHIND, REPLICA_VERDICT_UNREACHABLE ->
+                    lagging.add(replica.toString());
+                default ->
+                    violations.add(new Violation(Invariant.REPLICAS_AGREE, name + ": " + replica));
+              }
+            }
+            return lagging;
+          });
+    }
+    return violations;
   }
 
   private static String digest(List<ReceivedEvent> events) {

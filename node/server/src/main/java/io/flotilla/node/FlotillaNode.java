@@ -89,7 +89,7 @@ public final class FlotillaNode implements AutoCloseable {
 
   private final ServiceHealth health = new ServiceHealth();
   private final MetadataImages images = new MetadataImages();
-  private final Store store;
+  final Store store;
   private final RaftHost raft;
   private volatile LongSupplier rebuildBytes = () -> 0;
   private final LeaderBalancer balancer;
@@ -230,6 +230,7 @@ public final class FlotillaNode implements AutoCloseable {
             partitionConfig,
             membership.replicas(),
             partitions,
+            this::send,
             Time.SYSTEM,
             config.dir().resolve(DataFolder.STORE));
     var facts = Web.facts(config, leaderChanges, identity, lost);

@@ -2,6 +2,12 @@ package io.flotilla.nodes.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.node.core.log.KeyPrefix;
+import io.flotilla.node.core.log.RowKind;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.store.Keys;
+import io.flotilla.node.store.Store;
+import io.flotilla.node.store.WriteBatch;
 import io.flotilla.nodes.fixture.ClusterFixture;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
@@ -13,8 +19,12 @@ import io.flotilla.proto.v1.Topic;
 import io.flotilla.proto.v1.VerifyPartitionRequest;
 import io.flotilla.proto.v1.VerifyPartitionResponse;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Any node can compare the replicas of a partition, whether or not it holds one. */
@@ -50,6 +60,58 @@ class VerifyPartitionTest extends ClusterFixture {
       assertThat(result.getReplicasList().stream().map(ReplicaVerification::getChain).distinct())
           .hasSize(1);
     }
+  }
+
+  /** Sets a row behind Raft's back; null deletes it. */
+  private static void put(
+      Store store, PartitionId id, RowKind kind, byte[] key, byte @Nullable [] value) {
+    try (WriteBatch batch = store.newBatch()) {
+      if (value == null) {
+        kind.delete(batch, KeyPrefix.of(store, id), key);
+      } else {
+        kind.put(batch, KeyPrefix.of(store, id), key, value);
+      }
+      store.commit(batch);
+    }
+  }
+
+  @Test
+  void aChangedRowOfEachKindIsFound() {
+    Topic topic = create(1, 3).getTopic();
+    PartitionId id = new PartitionId((int) topic.getTopicId(), 0);
+    byte[] changed = {
+      (byte) 0xF8, 0x7F, 1
+    }; // A field that no message has, so the row can be parsed.
+    for (RowKind kind : EnumSet.complementOf(EnumSet.of(RowKind.EVENTS))) {
+      byte[] key =
+          kind == RowKind.STATE || kind == RowKind.HISTORIES ? Keys.FIRST : Keys.of(1, 1, 1);
+      for (int node = 1; node <= 3; node++) {
+        put(cluster.store(node), id, kind, key, node == 2 ? changed : new byte[0]);
+      }
+
+      assertThat(result(verify(1, topic.getName(), 0)).getReplicasList())
+          .extracting(ReplicaVerification::getDetail)
+          .containsExactly("", "it differs from most replicas in the rows of kind " + kind, "");
+
+      for (int node = 1; node <= 3; node++) {
+        put(cluster.store(node), id, kind, key, null);
+      }
+    }
+  }
+
+  @Test
+  void replicasAreEqualWhileTheirRowsChange() {
+    Topic topic = create(1, 3).getTopic();
+    CompletableFuture<Void> writing =
+        CompletableFuture.runAsync(
+            () -> IntStream.range(0, 100).forEach(i -> publish(1, topic, 0, "a")));
+
+    do {
+      assertThat(result(verify(2, topic.getName(), 0)).getReplicasList())
+          .extracting(ReplicaVerification::getVerdict)
+          .containsOnly(ReplicaVerdict.REPLICA_VERDICT_EQUAL);
+    } while (!writing.isDone());
+    writing.join();
   }
 
   @Test

@@ -117,7 +117,7 @@ public final class Wire {
         replica.getEvents(),
         replica.getBytes(),
         HexFormat.of().formatHex(replica.getChain().toByteArray()),
-        bad ? (Long) replica.getBadOffset() : null,
+        bad && replica.getBadOffset() >= 0 ? (Long) replica.getBadOffset() : null,
         replica.getDetail());
   }
 

@@ -201,7 +201,7 @@ public final class Broker {
     OffsetRouting offsets =
         new OffsetRouting(router, sender, new LeaderOffsetCalls(router, Time.SYSTEM));
     OrderedWork orderedWork = new OrderedWork(router, groupCalls, offsets);
-    topics = new TopicApi(topicCalls, onDemand, pages, self, orderedWork);
+    topics = new TopicApi(topicCalls, onDemand, pages, self, orderedWork, sender);
     groups = new GroupApi(router, pages, groupCalls, offsets);
     kafkaGroups = new KafkaGroupApi(router, groupCalls, offsets, grouping.coordinators());
     members = new MemberApi(router, groupCalls, offsets, settings, traces);

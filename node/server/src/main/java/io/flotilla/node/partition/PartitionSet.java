@@ -77,6 +77,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
   private final BlockCache blocks;
   private final Map<PartitionId, Partition> open = new ConcurrentHashMap<>();
   private final RaftGroupExports exports;
+  private final RowSnapshots snapshots;
   private final LongAdder corruptReads = new LongAdder();
   private final AtomicBoolean due = new AtomicBoolean();
   private final ExecutorService pumps;
@@ -113,6 +114,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     this.config = config;
     this.limits = limits;
     this.wanted = wanted;
+    this.snapshots = new RowSnapshots(store, time::nanos);
     this.exports =
         new RaftGroupExports(
             raft, store, wanted, () -> disks.spareBytes(NodeIdentity.nodeIdOf(raft.peerId())));
@@ -185,6 +187,11 @@ public final class PartitionSet implements LogListener, AutoCloseable {
   /** The exports through which other nodes copy this node's Raft groups. */
   public RaftGroupExports exports() {
     return exports;
+  }
+
+  /** The snapshots from which replicas are compared. */
+  public RowSnapshots snapshots() {
+    return snapshots;
   }
 
   /**
@@ -282,6 +289,11 @@ public final class PartitionSet implements LogListener, AutoCloseable {
   }
 
   @Override
+  public void snapshotRequested(PartitionId id, long snapshotId) {
+    snapshots.take(id, snapshotId);
+  }
+
+  @Override
   public void dropped(PartitionId id) {
     dropped.add(id);
     Partition partition = open.remove(id);
@@ -310,6 +322,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
       rebuildIfDue(RaftGroupIds.METADATA, raft.members().of(RaftGroupIds.METADATA));
     }
     exports.endIfDiskFills();
+    snapshots.releaseOld();
     before = MetadataImage.EMPTY;
     reconcile();
     if (!closed && before.revision() > 0) {
@@ -459,6 +472,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     pumps.shutdown();
     TaskThread.end(pumps, "flotilla-propose");
     exports.close();
+    snapshots.close();
     blocks.close();
   }
 }

@@ -12,6 +12,7 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.net.Payer;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.PartitionSet;
+import io.flotilla.node.partition.RowSnapshots;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.AddressBook;
@@ -251,6 +252,10 @@ public final class Router {
 
   public NodeConditions conditions() {
     return raft.conditions();
+  }
+
+  public RowSnapshots snapshots() {
+    return partitions.snapshots();
   }
 
   public TopicLookup topics() {

@@ -15,6 +15,7 @@ import io.flotilla.node.core.metadata.SettingRules;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.TopicName;
+import io.flotilla.node.partition.PartitionSender;
 import io.flotilla.node.router.ImageWait;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.state.v1.AlterTopic;
@@ -71,13 +72,16 @@ public final class TopicApi {
   private final TopicsOnDemand onDemand;
   private final ReplicaCollector collector;
   private final OrderedWork orderedWork;
+  private final PartitionSender sender;
 
   public TopicApi(
       TopicCalls topics,
       TopicsOnDemand onDemand,
       PageToken pages,
       SelfDescription self,
-      OrderedWork orderedWork) {
+      OrderedWork orderedWork,
+      PartitionSender sender) {
+    this.sender = sender;
     this.orderedWork = orderedWork;
     this.topics = topics;
     this.onDemand = onDemand;
@@ -393,6 +397,8 @@ public final class TopicApi {
                     request.getPartition(),
                     stream.context().account())
                 .thenAccept(
-                    topic -> new VerifyCall(topic, request, router, stream).begin(verifications)));
+                    topic ->
+                        new VerifyCall(topic, request, router, sender, stream)
+                            .begin(verifications)));
   }
 }

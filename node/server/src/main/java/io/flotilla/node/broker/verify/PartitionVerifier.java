@@ -1,11 +1,17 @@
 package io.flotilla.node.broker.verify;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 import io.flotilla.node.broker.verify.ReplicaSource.Response;
+import io.flotilla.node.core.log.RowDigester;
+import io.flotilla.node.core.log.RowKind;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
+import io.flotilla.proto.state.v1.RowDigest;
+import io.flotilla.proto.state.v1.RowPosition;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.ReplicaVerdict;
 import io.flotilla.proto.v1.ReplicaVerification;
@@ -15,13 +21,18 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Compares the replicas of a partition range by range, while appends and trims continue. A range
  * that differs is narrowed down to the batch that differs. The majority of replicas decides which
- * version of that batch is correct. Single use; confined to its thread, which it blocks.
+ * version of that batch is correct. Then the rows other than events are compared, page by page.
+ * Single use; confined to its thread, which it blocks.
  */
 final class PartitionVerifier {
 
@@ -31,6 +42,9 @@ final class PartitionVerifier {
 
   /** The limit on rereads of a range while replicas are at different stages of compaction. */
   private static final int COMPACTION_ATTEMPTS = 1_000;
+
+  /** The bad offset of a replica whose events are intact. */
+  private static final long NO_OFFSET = -1;
 
   /** Receives progress reports; may throw an exception to cancel the verification. */
   @FunctionalInterface
@@ -42,6 +56,7 @@ final class PartitionVerifier {
 
   private final PartitionId partition;
   private final ReplicaSource source;
+  private final Function<PartitionId, OptionalLong> snapshot;
   private final Progress progress;
   private final long pauseNanos;
   private final List<VerifiedReplica> replicas = new ArrayList<>();
@@ -50,17 +65,20 @@ final class PartitionVerifier {
   private int compactionAttempts;
 
   /**
+   * @param snapshot see {@link ReplicaDigests#snapshot}
    * @param settling how long replicas may take to catch up with the most advanced one
    */
   PartitionVerifier(
       PartitionId partition,
       Collection<Integer> nodes,
       ReplicaSource source,
+      Function<PartitionId, OptionalLong> snapshot,
       Progress progress,
       Duration settling) {
     this.pauseNanos = settling.toNanos() / SETTLING_ATTEMPTS;
     this.partition = partition;
     this.source = source;
+    this.snapshot = snapshot;
     this.progress = progress;
     nodes.stream().sorted().forEach(node -> replicas.add(new VerifiedReplica(node)));
   }
@@ -79,12 +97,17 @@ final class PartitionVerifier {
     compareHistories(from);
     for (VerifiedReplica replica : comparing()) {
       if (end < wanted && replica.highWatermark() < wanted) {
-        replica.good(
+        replica.bad(
             ReplicaVerdict.REPLICA_VERDICT_BEHIND,
+            0,
             "it has applied up to offset " + replica.highWatermark() + " of " + wanted);
-      } else {
-        replica.good(ReplicaVerdict.REPLICA_VERDICT_EQUAL, "");
       }
+    }
+    RowPosition page = RowDigester.START;
+    // A minority could neither commit a command nor decide what is correct.
+    while (page != null && 2 * comparing().size() > replicas.size()) {
+      progress.reached(from, at, end);
+      page = compareRows(page);
     }
     return replicas.stream().map(VerifiedReplica::toProto).toList();
   }
@@ -101,14 +124,16 @@ final class PartitionVerifier {
   private long settle() {
     askNumbers();
     long wanted = comparing().stream().mapToLong(VerifiedReplica::highWatermark).max().orElse(0);
-    for (int attempt = 1; attempt < SETTLING_ATTEMPTS; attempt++) {
-      if (comparing().stream().allMatch(replica -> replica.highWatermark() >= wanted)) {
-        break;
-      }
-      LockSupport.parkNanos(pauseNanos);
-      askNumbers();
-    }
+    await(request(0, 0, 0), replica -> replica.highWatermark() >= wanted);
     return wanted;
+  }
+
+  /** Repeats a request until all replicas are ready, or the settling time is over. */
+  private void await(DigestReplicaRequest request, Predicate<VerifiedReplica> ready) {
+    for (int i = 1; i < SETTLING_ATTEMPTS && !comparing().stream().allMatch(ready); i++) {
+      LockSupport.parkNanos(2 * pauseNanos * i / SETTLING_ATTEMPTS); // Most lag only briefly.
+      ask(comparing(), request).forEach(VerifiedReplica::numbers);
+    }
   }
 
   private void askNumbers() {
@@ -233,33 +258,32 @@ final class PartitionVerifier {
 
   /** Decides which replicas are wrong when a single batch differs. */
   private void findDiffering(Map<VerifiedReplica, DigestReplicaResponse> responses) {
-    Map<Content, Map<VerifiedReplica, DigestReplicaResponse>> groups = new LinkedHashMap<>();
     responses.forEach(
         (replica, piece) -> {
           if (piece.getBatches() == 0) {
             replica.bad(ReplicaVerdict.REPLICA_VERDICT_CORRUPT, at, piece.getCorrupt());
-          } else {
-            groups
-                .computeIfAbsent(content(piece), unused -> new LinkedHashMap<>())
-                .put(replica, piece);
           }
         });
-    int most = groups.values().stream().mapToInt(Map::size).max().orElse(0);
-    boolean decided = groups.values().stream().filter(group -> group.size() == most).count() == 1;
-    for (Map<VerifiedReplica, DigestReplicaResponse> group : groups.values()) {
-      if (decided && group.size() == most) {
-        accept(group);
-      } else {
-        group.forEach(
-            (replica, piece) ->
-                replica.bad(
-                    ReplicaVerdict.REPLICA_VERDICT_DIFFERENT,
-                    at,
-                    decided
-                        ? "most replicas have a different batch at this offset"
-                        : "the replicas differ, and no majority agrees"));
-      }
+    vote(
+        replica -> content(requireNonNull(responses.get(replica))), at, "the batch at this offset");
+    responses.keySet().retainAll(comparing());
+    if (!responses.isEmpty()) {
+      accept(responses);
     }
+  }
+
+  /** Excludes the replicas that lack the most common version of something; in a tie, all. */
+  private <T> void vote(Function<VerifiedReplica, T> version, long offset, String what) {
+    Collection<List<VerifiedReplica>> groups =
+        comparing().stream().collect(Collectors.groupingBy(version)).values();
+    int most = groups.stream().mapToInt(List::size).max().orElse(0);
+    boolean decided = groups.stream().filter(group -> group.size() == most).count() == 1;
+    String detail =
+        (decided ? "it differs from most replicas in " : "no majority agrees on ") + what;
+    groups.stream()
+        .filter(group -> !decided || group.size() < most)
+        .flatMap(List::stream)
+        .forEach(replica -> replica.bad(ReplicaVerdict.REPLICA_VERDICT_DIFFERENT, offset, detail));
   }
 
   /**
@@ -272,32 +296,71 @@ final class PartitionVerifier {
       LockSupport.parkNanos(pauseNanos / 10);
       askNumbers();
     }
-    Map<ByteString, List<VerifiedReplica>> chains = new LinkedHashMap<>();
     if (!endsDiffer()) {
-      comparing()
-          .forEach(
-              replica ->
-                  chains
-                      .computeIfAbsent(replica.chain(), unused -> new ArrayList<>())
-                      .add(replica));
-    }
-    if (chains.size() > 1) {
-      int most = chains.values().stream().mapToInt(List::size).max().orElse(0);
-      boolean decided = chains.values().stream().filter(c -> c.size() == most).count() == 1;
-      for (List<VerifiedReplica> group : chains.values()) {
-        if (!decided || group.size() < most) {
-          group.forEach(
-              replica ->
-                  replica.bad(
-                      ReplicaVerdict.REPLICA_VERDICT_DIFFERENT,
-                      from,
-                      "its hash chain differs: it had different batches before the log start"));
-        }
-      }
+      vote(
+          VerifiedReplica::chain,
+          from,
+          "the hash chain, which covers batches before the log start");
     }
   }
 
   private boolean endsDiffer() {
     return comparing().stream().mapToLong(VerifiedReplica::highWatermark).distinct().count() > 1;
+  }
+
+  /** Compares a page of rows in a new snapshot. Returns the next page; null if there is none. */
+  private @Nullable RowPosition compareRows(RowPosition from) {
+    OptionalLong id = takeSnapshot();
+    if (id.isEmpty()) {
+      return null;
+    }
+    DigestReplicaRequest request =
+        request(0, 0, PIECE_BYTES).toBuilder().setSnapshotId(id.getAsLong()).build();
+    ask(comparing(), request).forEach(VerifiedReplica::numbers);
+    await(request, VerifiedReplica::hasSnapshot);
+    comparing().stream()
+        .filter(replica -> !replica.hasSnapshot())
+        .forEach(replica -> rowsNotCompared(replica, "it lags behind the leader"));
+
+    var responses = ask(comparing(), request.toBuilder().setRowsFrom(from).build());
+    responses.forEach(
+        (replica, response) -> {
+          String corrupt = response.getRows().getCorrupt();
+          if (!corrupt.isEmpty()) {
+            replica.bad(ReplicaVerdict.REPLICA_VERDICT_CORRUPT, NO_OFFSET, corrupt);
+          }
+        });
+    Function<VerifiedReplica, RowDigest> rows =
+        replica -> requireNonNull(responses.get(replica)).getRows();
+    for (RowKind kind : RowKind.values()) {
+      vote(
+          rows.andThen(page -> page.getHashesOrDefault(kind.name(), ByteString.EMPTY)),
+          NO_OFFSET,
+          "the rows of kind " + kind);
+    }
+    return comparing().stream()
+        .map(rows)
+        .findFirst()
+        .filter(RowDigest::hasNext)
+        .map(RowDigest::getNext)
+        .orElse(null);
+  }
+
+  private OptionalLong takeSnapshot() {
+    try {
+      return snapshot.apply(partition);
+    } catch (FlotillaException e) {
+      // The result must not say that all is equal. If it already names a bad replica, the others
+      // keep
+      // their verdicts, so that it can be rebuilt from them.
+      if (comparing().size() == replicas.size()) {
+        replicas.forEach(replica -> rowsNotCompared(replica, String.valueOf(e.getMessage())));
+      }
+      return OptionalLong.empty();
+    }
+  }
+
+  private static void rowsNotCompared(VerifiedReplica replica, String why) {
+    replica.bad(ReplicaVerdict.REPLICA_VERDICT_BEHIND, 0, "only its events were compared: " + why);
   }
 }

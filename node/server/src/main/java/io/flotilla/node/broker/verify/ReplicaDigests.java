@@ -5,21 +5,27 @@ import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.verify.ReplicaSource.Response;
 import io.flotilla.node.core.log.EvictedPart;
 import io.flotilla.node.core.log.LogDigest;
+import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
+import io.flotilla.node.partition.PartitionSender;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
 import io.flotilla.proto.internal.v1.RebuildReplicaRequest;
+import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.SnapshotRows;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -49,24 +55,40 @@ public record ReplicaDigests(Router router) {
   private static Response await(CompletableFuture<DigestReplicaResponse> response) {
     try {
       return new Response(answered(response), null);
-    } catch (CompletionException e) {
-      if (e.getCause() instanceof FlotillaException rejection) {
-        return new Response(null, rejection);
-      }
-      throw e;
+    } catch (FlotillaException rejection) {
+      return new Response(null, rejection);
     }
   }
 
-  /** Like {@code join}, but interruptible. */
+  /** Like {@code join}, but interruptible. Throws a rejection unwrapped. */
   private static <T> T answered(CompletableFuture<T> response) {
     try {
       return response.get();
     } catch (ExecutionException e) {
-      throw new CompletionException(e.getCause());
+      throw e.getCause() instanceof FlotillaException rejection
+          ? rejection
+          : new CompletionException(e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw (CancellationException) new CancellationException("interrupted").initCause(e);
     }
+  }
+
+  /**
+   * Makes all replicas take a snapshot at the same entry, and returns its id. Empty if the
+   * cluster's feature level does not allow that. Blocks; fails if the partition has no leader.
+   */
+  OptionalLong snapshot(PartitionId partition, PartitionSender sender) {
+    if (router.image().featureLevel() < MetadataLimits.VERIFY_ROWS_LEVEL) {
+      return OptionalLong.empty();
+    }
+    PartitionCommand command =
+        PartitionCommand.newBuilder()
+            .setPartitionId(partition.toLong())
+            .setSnapshotRows(SnapshotRows.getDefaultInstance())
+            .build();
+    return OptionalLong.of(
+        answered(sender.send(List.of(command), ASKING_MAX).get(0)).getSnapshotId());
   }
 
   /** Requests another node to rebuild its replica. Waits until it has received the request. */
@@ -106,7 +128,13 @@ public record ReplicaDigests(Router router) {
     }
     DigestReplicaResponse.Builder response = DigestReplicaResponse.newBuilder();
     long removed = partition.state().getCompaction().getRemovedEvents();
-    if (request.getFromOffset() < request.getToOffset()) {
+    if (request.hasRowsFrom()) {
+      response.setRows(
+          router
+              .snapshots()
+              .digest(id, request.getSnapshotId(), request.getRowsFrom(), request.getBytesMax()));
+
+    } else if (request.getFromOffset() < request.getToOffset()) {
       LogDigest digest =
           partition.digest(
               request.getFromOffset(), request.getToOffset(), request.getBytesMax(), context);
@@ -123,6 +151,7 @@ public record ReplicaDigests(Router router) {
         .setLogStartOffset(EvictedPart.localStart(state))
         .setHighWatermark(LogBounds.of(state).end())
         .setChain(state.getChain())
+        .setHasSnapshot(router.snapshots().has(id, request.getSnapshotId()))
         .setRemovedEvents(state.getCompaction().getRemovedEvents())
         .setCompactedMeanwhile(state.getCompaction().getRemovedEvents() != removed)
         .build();

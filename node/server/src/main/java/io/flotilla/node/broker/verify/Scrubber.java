@@ -9,9 +9,11 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.partition.Partition;
+import io.flotilla.node.partition.PartitionSender;
 import io.flotilla.node.partition.PartitionSet;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
+import io.flotilla.proto.internal.v1.DigestReplicaResponse;
 import io.flotilla.proto.internal.v1.RebuildReplicaRequest;
 import io.flotilla.proto.v1.ReplicaVerification;
 import io.flotilla.task.ByteRateLimiter;
@@ -67,6 +69,7 @@ public final class Scrubber implements AutoCloseable {
   private final PartitionSet partitions;
   private final Time time;
   private final ReplicaDigests digests;
+  private final PartitionSender sender;
   private final ByteRateLimiter pace;
 
   // Confined to the thread of the periodic scrub.
@@ -94,6 +97,7 @@ public final class Scrubber implements AutoCloseable {
       PartitionConfig config,
       PlacedReplicas placed,
       PartitionSet partitions,
+      PartitionSender sender,
       Time time,
       Path store) {
     this.times = new ScrubTimes(store.resolve("SCRUBBED"));
@@ -103,6 +107,7 @@ public final class Scrubber implements AutoCloseable {
     this.partitions = partitions;
     this.time = time;
     this.digests = new ReplicaDigests(router);
+    this.sender = sender;
     this.pace = new ByteRateLimiter(config.scrubBytesPerSecond(), closed);
   }
 
@@ -206,6 +211,7 @@ public final class Scrubber implements AutoCloseable {
                   partition,
                   group.nodeIds(),
                   source,
+                  id -> digests.snapshot(id, sender),
                   (from, at, end) -> requireRunning(),
                   SETTLING_MAX)
               .run();
@@ -242,7 +248,8 @@ public final class Scrubber implements AutoCloseable {
     }
     long bytes = 0;
     for (Response one : responses.values()) {
-      bytes = Math.max(bytes, one.response() == null ? 0 : one.response().getBytes());
+      DigestReplicaResponse read = one.response();
+      bytes = Math.max(bytes, read == null ? 0 : read.getBytes() + read.getRows().getBytes());
     }
     scrubbedBytes.add(bytes);
     try {

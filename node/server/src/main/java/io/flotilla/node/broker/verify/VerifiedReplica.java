@@ -9,10 +9,13 @@ import io.flotilla.proto.v1.ReplicaVerification;
 final class VerifiedReplica {
 
   private final ReplicaVerification.Builder found;
-  private boolean comparing = true;
+  private boolean hasSnapshot;
 
   VerifiedReplica(int node) {
-    this.found = ReplicaVerification.newBuilder().setNodeId(node);
+    this.found =
+        ReplicaVerification.newBuilder()
+            .setNodeId(node)
+            .setVerdict(ReplicaVerdict.REPLICA_VERDICT_EQUAL);
   }
 
   int node() {
@@ -21,7 +24,7 @@ final class VerifiedReplica {
 
   /** Whether the replica is still part of the comparison. */
   boolean comparing() {
-    return comparing;
+    return found.getVerdict() == ReplicaVerdict.REPLICA_VERDICT_EQUAL;
   }
 
   long logStart() {
@@ -36,7 +39,13 @@ final class VerifiedReplica {
     return found.getChain();
   }
 
+  /** Whether it had the snapshot that it was last asked for. */
+  boolean hasSnapshot() {
+    return hasSnapshot;
+  }
+
   void numbers(DigestReplicaResponse reported) {
+    hasSnapshot = reported.getHasSnapshot();
     found
         .setLogStartOffset(reported.getLogStartOffset())
         .setHighWatermark(reported.getHighWatermark())
@@ -53,13 +62,8 @@ final class VerifiedReplica {
 
   /** Sets a negative verdict, and excludes the replica from the comparison. */
   void bad(ReplicaVerdict verdict, long offset, String detail) {
-    comparing = false;
-    found.setVerdict(verdict).setBadOffset(offset).setDetail(detail);
-  }
 
-  /** Sets the final verdict of a replica in which no problem was found. */
-  void good(ReplicaVerdict verdict, String detail) {
-    found.setVerdict(verdict).setDetail(detail);
+    found.setVerdict(verdict).setBadOffset(offset).setDetail(detail);
   }
 
   ReplicaVerification toProto() {

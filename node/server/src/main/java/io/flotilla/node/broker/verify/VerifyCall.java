@@ -8,6 +8,7 @@ import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.partition.PartitionSender;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -45,6 +46,7 @@ public final class VerifyCall extends StreamCall<VerifyPartitionResponse> {
   private final PartitionId partition;
   private final RaftGroupInfo group;
   private final ReplicaDigests digests;
+  private final PartitionSender sender;
   private volatile boolean cancelled;
   private long progressSentMs;
   private VerifyPartitionResponse last = VerifyPartitionResponse.getDefaultInstance();
@@ -53,6 +55,7 @@ public final class VerifyCall extends StreamCall<VerifyPartitionResponse> {
       TopicInfo topic,
       VerifyPartitionRequest request,
       Router router,
+      PartitionSender sender,
       AdmittedStream<VerifyPartitionResponse> stream) {
     super(stream);
     this.router = router;
@@ -66,6 +69,7 @@ public final class VerifyCall extends StreamCall<VerifyPartitionResponse> {
     }
     this.group = carrier;
     this.digests = new ReplicaDigests(router);
+    this.sender = sender;
   }
 
   /** The limit for all verifications of a node. */
@@ -87,7 +91,13 @@ public final class VerifyCall extends StreamCall<VerifyPartitionResponse> {
   private void run(Slots slots) {
     try {
       var found =
-          new PartitionVerifier(partition, group.nodeIds(), this::ask, this::progress, SETTLING_MAX)
+          new PartitionVerifier(
+                  partition,
+                  group.nodeIds(),
+                  this::ask,
+                  id -> digests.snapshot(id, sender),
+                  this::progress,
+                  SETTLING_MAX)
               .run();
       VerifyPartitionResponse result = last.toBuilder().addAllReplicas(found).build();
       serial.execute(

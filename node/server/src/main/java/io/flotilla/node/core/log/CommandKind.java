@@ -86,6 +86,8 @@ public final class CommandKind {
                   command.getConsumerGroup().hasImportGroup()
                       || command.getConsumerGroup().hasDelete());
       case DROP -> new CommandKind(Topic.ANY, CommandKind::leaveToTheMachine).costing(8 << 10);
+      case SNAPSHOT_ROWS ->
+          new CommandKind(Topic.ANY, CommandKind::leaveToTheMachine).sendableIf(true);
       case COMMAND_NOT_SET ->
           throw FlotillaException.invalid("the command is of a kind this node does not know");
     };
@@ -101,7 +103,10 @@ public final class CommandKind {
     return new CommandKind(Topic.RESTORING, apply).sendableIf(true);
   }
 
-  /** The state machine itself drops partitions, and passes commands on to coordinators. */
+  /**
+   * The state machine itself drops partitions, asks for snapshots, and passes commands on to
+   * coordinators.
+   */
   private static AppendOutcome leaveToTheMachine(ApplyContext at, PartitionCommand unused) {
     at.log().ensureStateRow(at.batch());
     return AppendOutcome.getDefaultInstance();

@@ -24,6 +24,9 @@ public interface LogListener {
   /** The partition's topic was deleted. This node's metadata may not show that yet. */
   default void dropped(PartitionId partition) {}
 
+  /** The entry that was just stored asks for a snapshot, to compare the replicas. */
+  default void snapshotRequested(PartitionId partition, long snapshotId) {}
+
   /** Receives the log's bounds. None of them ever decreases. */
   void advanced(PartitionId partition, LogBounds bounds);
 
@@ -48,6 +51,11 @@ public interface LogListener {
       @Override
       public void dropped(PartitionId partition) {
         listener.get().dropped(partition);
+      }
+
+      @Override
+      public void snapshotRequested(PartitionId partition, long snapshotId) {
+        listener.get().snapshotRequested(partition, snapshotId);
       }
 
       @Override

@@ -56,6 +56,9 @@ public final class PartitionRaftGroupMachine implements StateMachine {
   /** The key prefixes of dropped partitions, and the size of their events in bytes. */
   private final Map<KeyPrefix, Long> dropped = new LinkedHashMap<>();
 
+  /** The snapshots that the current entry asks for, by their ids. */
+  private final Map<Long, PartitionId> snapshots = new TreeMap<>();
+
   private ApplyContext.EntryWork work = new ApplyContext.EntryWork();
 
   /**
@@ -134,6 +137,11 @@ public final class PartitionRaftGroupMachine implements StateMachine {
     if (command.hasDrop()) {
       drop(partition, batch);
       return AppendOutcome.getDefaultInstance();
+    }
+    if (command.hasSnapshotRows()) {
+      long id = entry.getHistory() ^ version; // A forced recovery may use an index again.
+      snapshots.put(id, partition);
+      return AppendOutcome.newBuilder().setSnapshotId(id).build();
     }
     EventLog log = log(partition, batch);
     PartitionState before = log.state();
@@ -214,5 +222,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
       log.reclaim(store);
     }
     changed.clear();
+    snapshots.forEach((id, partition) -> listener.snapshotRequested(partition, id));
+    snapshots.clear();
   }
 }

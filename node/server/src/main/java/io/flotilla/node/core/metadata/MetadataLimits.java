@@ -36,6 +36,9 @@ public final class MetadataLimits {
   /** The feature level that introduces scheduled events. */
   public static final int SCHEDULE_LEVEL = 3;
 
+  /** The feature level from which replicas compare all rows, and not only events. */
+  public static final int VERIFY_ROWS_LEVEL = 3;
+
   /** Maximum restores in progress. */
   public static final int RESTORES_MAX = 20;
 

@@ -12,9 +12,11 @@ import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.core.log.LogDigest;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.PartitionRaftGroupMachine;
+import io.flotilla.node.core.log.RowKind;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.partition.RowSnapshots;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.MemoryStore;
 import io.flotilla.node.store.Table;
@@ -23,6 +25,7 @@ import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.Compact;
+import io.flotilla.proto.state.v1.LogMark;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.RaftGroupCommand;
@@ -39,6 +42,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
@@ -51,6 +55,7 @@ class PartitionVerifierTest {
   /** One replica's store, filled by commands as Raft would. */
   private static final class Replica {
     final MemoryStore store = new MemoryStore();
+    final RowSnapshots snapshots = new RowSnapshots(store, () -> 0);
     private final PartitionRaftGroupMachine machine =
         new PartitionRaftGroupMachine(1000, store, (partition, bounds) -> {}, Groups.in(store));
     private long index;
@@ -111,7 +116,21 @@ class PartitionVerifierTest {
       }
     }
 
+    void put(RowKind kind, byte[] key, byte[] value) {
+      try (WriteBatch write = store.newBatch()) {
+        kind.put(write, KeyPrefix.first(P), key, value);
+        store.commit(write);
+      }
+    }
+
     DigestReplicaResponse respond(DigestReplicaRequest request) {
+      if (request.hasRowsFrom()) {
+        return DigestReplicaResponse.newBuilder()
+            .setRows(
+                snapshots.digest(
+                    P, request.getSnapshotId(), request.getRowsFrom(), request.getBytesMax()))
+            .build();
+      }
       LogReader reader = new LogReader(store, P);
       PartitionState state = reader.state();
       long to = Math.min(request.getToOffset(), state.getNextOffset());
@@ -121,6 +140,7 @@ class PartitionVerifierTest {
           .setLogStartOffset(state.getLogStartOffset())
           .setHighWatermark(state.getNextOffset())
           .setChain(state.getChain())
+          .setHasSnapshot(snapshots.has(P, request.getSnapshotId()))
           .setReachedOffset(digest.reachedOffset())
           .setBatches(digest.batches())
           .setEvents(digest.events())
@@ -136,6 +156,9 @@ class PartitionVerifierTest {
   private final List<Integer> silent = new ArrayList<>();
   private Runnable whenAsked = () -> {};
   private int asked;
+  private final List<Integer> lagging = new ArrayList<>();
+  private Runnable afterSnapshot = () -> {};
+  private long snapshotsTaken;
   private final List<Long> reached = new ArrayList<>();
 
   private void replicas(int count) {
@@ -167,11 +190,21 @@ class PartitionVerifierTest {
     return responses;
   }
 
+  private OptionalLong snapshot(PartitionId partition) {
+    snapshotsTaken++;
+    replicas.keySet().stream()
+        .filter(node -> !lagging.contains(node))
+        .forEach(node -> replica(node).snapshots.take(partition, snapshotsTaken));
+    afterSnapshot.run();
+    return OptionalLong.of(snapshotsTaken);
+  }
+
   private List<ReplicaVerification> verify() {
     return new PartitionVerifier(
             P,
             replicas.keySet(),
             this::ask,
+            this::snapshot,
             (from, at, end) -> reached.add(at),
             Duration.ofMillis(200))
         .run();
@@ -305,5 +338,73 @@ class PartitionVerifierTest {
             ReplicaVerdict.REPLICA_VERDICT_BEHIND,
             ReplicaVerdict.REPLICA_VERDICT_EQUAL);
     assertThat(found.get(1).getEvents()).isEqualTo(BATCHES);
+  }
+
+  @Test
+  void aRowThatIsMissingOnALaterPageIsFound() {
+    replicas(3);
+    for (int key = 0; key < 10; key++) {
+      for (int node = key == 8 ? 2 : 1; node <= 3; node++) {
+        replica(node).put(RowKind.KEYS, Keys.of(key), new byte[1 << 20]);
+      }
+    }
+
+    List<ReplicaVerification> found = verify();
+
+    assertThat(verdicts(found))
+        .containsExactly(
+            ReplicaVerdict.REPLICA_VERDICT_DIFFERENT,
+            ReplicaVerdict.REPLICA_VERDICT_EQUAL,
+            ReplicaVerdict.REPLICA_VERDICT_EQUAL);
+    assertThat(found.get(0).getDetail()).endsWith("kind KEYS");
+    assertThat(snapshotsTaken).as("one for each 4 MiB").isEqualTo(3);
+  }
+
+  @Test
+  void entriesAfterTheSnapshotAreNoDifference() {
+    replicas(3);
+    afterSnapshot = () -> replica(1).append("the leader is ahead");
+
+    assertThat(verdicts(verify())).containsOnly(ReplicaVerdict.REPLICA_VERDICT_EQUAL);
+  }
+
+  @Test
+  void compactedBatchesOfOtherSizesAreNoDifference() {
+    replicas(3);
+    replicas.values().forEach(Replica::compact);
+    PartitionState.Builder state = new LogReader(replica(1).store, P).state().toBuilder();
+    state.setStoredBytes(1).getCompactionBuilder().setFreedBytes(2);
+    replica(1).put(RowKind.STATE, Keys.FIRST, state.build().toByteArray());
+    replica(1)
+        .put(
+            RowKind.MARKS, Keys.of(0), LogMark.newBuilder().setFreedBytes(2).build().toByteArray());
+
+    assertThat(verdicts(verify())).containsOnly(ReplicaVerdict.REPLICA_VERDICT_EQUAL);
+  }
+
+  @Test
+  void aReplicaThatDoesNotReachTheSnapshotIsBehindAndNotDamaged() {
+    replicas(3);
+    lagging.add(3);
+
+    assertThat(verdicts(verify()))
+        .containsExactly(
+            ReplicaVerdict.REPLICA_VERDICT_EQUAL,
+            ReplicaVerdict.REPLICA_VERDICT_EQUAL,
+            ReplicaVerdict.REPLICA_VERDICT_BEHIND);
+  }
+
+  @Test
+  void withoutALeaderReplicasAreNotCalledEqualButDamageCanBeRepaired() {
+    replicas(3);
+    afterSnapshot =
+        () -> {
+          throw FlotillaException.notLeader("no leader", null);
+        };
+    assertThat(verdicts(verify())).containsOnly(ReplicaVerdict.REPLICA_VERDICT_BEHIND);
+
+    replica(1).flipPayloadAt(100);
+
+    assertThat(Findings.of(verify(), 1).repairable()).hasSize(1);
   }
 }

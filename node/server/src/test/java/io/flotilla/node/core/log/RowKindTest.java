@@ -79,6 +79,8 @@ class RowKindTest {
 
     assertThat(KeyPrefix.of(copy, P0)).isNotEqualTo(KeyPrefix.of(machine.store, P0));
     assertThat(StoreRows.of(copy, P0, kind)).hasSize(1);
+    assertThat(RowDigester.digest(copy, P0, RowDigester.START, 1 << 20))
+        .isEqualTo(RowDigester.digest(machine.store, P0, RowDigester.START, 1 << 20));
   }
 
   @Test

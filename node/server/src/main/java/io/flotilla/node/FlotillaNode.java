@@ -17,8 +17,8 @@ import io.flotilla.node.controller.MemberRepair;
 import io.flotilla.node.controller.MetadataProposer;
 import io.flotilla.node.controller.NodeWatch;
 import io.flotilla.node.controller.ReplicaBalancer;
-import io.flotilla.node.coordinator.CoordinatorSet;
 import io.flotilla.node.coordinator.GroupTime;
+import io.flotilla.node.coordinator.group.GroupCoordinators;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.core.log.LogListener;
 import io.flotilla.node.core.log.PartitionRaftGroupMachine;
@@ -122,7 +122,7 @@ public final class FlotillaNode implements AutoCloseable {
   final IdentityCheck identity;
   final LocalMetadata metadata = new LocalMetadata(images);
   final PartitionSet partitions;
-  final CoordinatorSet coordinators;
+  final GroupCoordinators coordinators;
   final ReportExchange reports;
   final MetadataObserver observer;
   final LeaderChanges leaderChanges = new LeaderChanges(Time.SYSTEM);
@@ -188,7 +188,7 @@ public final class FlotillaNode implements AutoCloseable {
     TrustedTime trusted = new TrustedTime(config.id(), Time.SYSTEM, peers::clocks);
     GroupTime time = new GroupTime(trusted, Time.SYSTEM);
     coordinators =
-        new CoordinatorSet(partitions, images::get, config.groups().offsetRetention(), time);
+        new GroupCoordinators(partitions, images::get, config.groups().offsetRetention(), time);
     coordinators.measureBy(MetricsSetup.rebalanceTimes(meters));
     partitions.refuseBy(disks);
     partitions.measureBy(traffic);

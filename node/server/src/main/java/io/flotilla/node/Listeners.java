@@ -4,7 +4,7 @@ import io.flotilla.node.backup.Backups;
 import io.flotilla.node.broker.Broker;
 import io.flotilla.node.broker.request.BrokerSettings;
 import io.flotilla.node.config.NodeConfig;
-import io.flotilla.node.coordinator.CoordinatorSet;
+import io.flotilla.node.coordinator.group.GroupCoordinators;
 import io.flotilla.node.grpc.GrpcServer;
 import io.flotilla.node.grpc.ServiceHealth;
 import io.flotilla.node.grpc.peer.BackupPeerService;
@@ -45,7 +45,7 @@ final class Listeners {
 
   /** The services between nodes. */
   static List<BindableService> forNodes(
-      PeerService peers, CoordinatorSet coordinators, Backups backups, Broker broker) {
+      PeerService peers, GroupCoordinators coordinators, Backups backups, Broker broker) {
     return List.of(
         new CoordinatorService(coordinators, broker.streams()),
         new LeaseService(broker.dispatchers(), broker.streams()),

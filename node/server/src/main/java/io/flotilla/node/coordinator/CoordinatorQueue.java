@@ -26,13 +26,13 @@ import java.util.function.Supplier;
  * user whose rounds take too much CPU time to apply is delayed. Requests without a login are passed
  * on immediately. Confined to flotilla-coordinator, except {@link #measure}.
  */
-final class CoordinatorQueue {
+public final class CoordinatorQueue {
 
   /** The limit on unanswered requests. Further ones are rejected. */
   static final int WAITING_MAX = 10_000;
 
   /** The limit on their bytes, for all coordinators of a node. */
-  static final long WAITING_BYTES_MAX = 64 << 20;
+  public static final long WAITING_BYTES_MAX = 64 << 20;
 
   /** The limit on consumer groups in a round. The partitions of each are assigned anew. */
   static final int ROUND_GROUPS_MAX = 4;
@@ -63,11 +63,11 @@ final class CoordinatorQueue {
   private final Slots waiting = new Slots(WAITING_MAX);
   private final Map<Long, User> users = new ConcurrentHashMap<>(); // by owner
   private final Executor thread;
-  private final Expiries.Timer timer;
+  private final Timers.Timer timer;
   private final Time time;
   private final Slots waitingBytes;
 
-  CoordinatorQueue(Executor thread, Expiries.Timer timer, Time time, Slots waitingBytes) {
+  public CoordinatorQueue(Executor thread, Timers.Timer timer, Time time, Slots waitingBytes) {
     this.thread = thread;
     this.timer = timer;
     this.time = time;
@@ -75,11 +75,11 @@ final class CoordinatorQueue {
   }
 
   /**
-   * Sends a request when it is the user's turn. Fails with THROTTLED if the user's share is full.
+   * Queues a request for the log. Fails with THROTTLED if the user's share of the queue is full.
    *
    * @param group the consumer group that it changes; empty if none
    */
-  <T> CompletableFuture<T> submit(
+  public <T> CompletableFuture<T> submit(
       long owner, String group, int bytes, Supplier<CompletableFuture<T>> send) {
     String name = Owners.name(owner);
     if (!tryAcquire(name, bytes)) {
@@ -87,12 +87,13 @@ final class CoordinatorQueue {
           FlotillaException.throttled(
               "too many changes of consumer groups are waiting", RETRY_AFTER));
     }
-    CompletableFuture<Void> turn = new CompletableFuture<>();
+    CompletableFuture<Void> permit = new CompletableFuture<>();
     CompletableFuture<T> response =
-        turn.thenCompose(now -> send.get())
+        permit
+            .thenCompose(now -> send.get())
             .whenCompleteAsync((value, fault) -> release(name, bytes), thread);
     if (owner == 0) {
-      turn.complete(null);
+      permit.complete(null);
       return response;
     }
     User user = users.computeIfAbsent(owner, any -> new User());
@@ -101,7 +102,7 @@ final class CoordinatorQueue {
             group,
             REQUEST_BYTES + bytes,
             () -> {
-              turn.complete(null);
+              permit.complete(null);
               return response;
             }));
     if (!user.busy) {
@@ -162,13 +163,13 @@ final class CoordinatorQueue {
   }
 
   /** Runs work of the state machine, and charges its CPU time. Called on the apply thread. */
-  void measure(Runnable work, long owner) {
+  public void measure(Runnable work, long owner) {
     long before = Budget.threadNanos();
     work.run();
     charge(owner, Budget.threadNanos() - before);
   }
 
-  void charge(long owner, long nanos) {
+  public void charge(long owner, long nanos) {
     User user = users.get(owner); // A follower knows no users.
     if (user != null) {
       user.spentNanos.addAndGet(nanos);

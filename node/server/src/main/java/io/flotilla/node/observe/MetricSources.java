@@ -4,7 +4,7 @@ import io.flotilla.node.backup.Backups;
 import io.flotilla.node.broker.group.UnclaimedLag;
 import io.flotilla.node.broker.verify.Scrubber;
 import io.flotilla.node.config.NodeConfig;
-import io.flotilla.node.coordinator.CoordinatorSet;
+import io.flotilla.node.coordinator.group.GroupCoordinators;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.partition.LogCleaner;
@@ -23,7 +23,7 @@ public record MetricSources(
     Store store,
     RaftHost raft,
     PartitionSet partitions,
-    CoordinatorSet coordinators,
+    GroupCoordinators coordinators,
     UnclaimedLag unclaimedLag,
     Scrubber scrubber,
     LogCleaner cleaner,

@@ -1,7 +1,7 @@
 package io.flotilla.node.broker.group;
 
-import io.flotilla.node.coordinator.CoordinatorSet;
 import io.flotilla.node.coordinator.GroupTime;
+import io.flotilla.node.coordinator.group.GroupCoordinators;
 import io.flotilla.node.partition.PartitionSet;
 import java.time.Duration;
 
@@ -14,7 +14,7 @@ import java.time.Duration;
  * @param time the clock for the expiry of offsets
  */
 public record GroupDependencies(
-    CoordinatorSet coordinators,
+    GroupCoordinators coordinators,
     PartitionSet partitions,
     Duration offsetRetention,
     GroupTime time) {}

@@ -2,7 +2,7 @@ package io.flotilla.node.broker.group;
 
 import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
-import io.flotilla.node.coordinator.CoordinatorSet;
+import io.flotilla.node.coordinator.group.GroupCoordinators;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.KafkaRefusal;
@@ -14,7 +14,7 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.concurrent.CompletableFuture;
 
 /** Sends the requests of Kafka clients to their coordinators, once. Thread-safe; non-blocking. */
-record KafkaCalls(Router router, GroupCalls groups, CoordinatorSet coordinators) {
+record KafkaCalls(Router router, GroupCalls groups, GroupCoordinators coordinators) {
   /** Validates a group's name, with the error that Kafka clients know. */
   static void checkName(String group) {
     try {

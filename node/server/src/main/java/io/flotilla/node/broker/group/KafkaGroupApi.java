@@ -6,7 +6,7 @@ import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.broker.request.Messages;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.Retrying;
-import io.flotilla.node.coordinator.CoordinatorSet;
+import io.flotilla.node.coordinator.group.GroupCoordinators;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.Router;
@@ -79,7 +79,7 @@ public final class KafkaGroupApi {
   private final GroupChanges changes;
 
   public KafkaGroupApi(
-      Router router, GroupCalls groups, OffsetRouting routing, CoordinatorSet coordinators) {
+      Router router, GroupCalls groups, OffsetRouting routing, GroupCoordinators coordinators) {
     this.router = router;
     this.groups = groups;
     this.calls = new KafkaCalls(router, groups, coordinators);

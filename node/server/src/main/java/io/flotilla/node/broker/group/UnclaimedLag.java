@@ -2,7 +2,7 @@ package io.flotilla.node.broker.group;
 
 import com.google.common.collect.Iterables;
 import io.flotilla.node.broker.request.RequestContext;
-import io.flotilla.node.coordinator.CoordinatorSet;
+import io.flotilla.node.coordinator.group.GroupCoordinators;
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.model.Lag;
 import io.flotilla.node.model.PartitionId;
@@ -30,7 +30,7 @@ public final class UnclaimedLag implements AutoCloseable {
   /** With more groups than this, each is sampled less often. */
   private static final int ROUND_GROUPS_MAX = 50;
 
-  private final CoordinatorSet coordinators;
+  private final GroupCoordinators coordinators;
   private final Router router;
   private final OffsetRouting offsets;
   private final Executor ownWork;
@@ -42,7 +42,7 @@ public final class UnclaimedLag implements AutoCloseable {
   private String last = "";
 
   public UnclaimedLag(
-      CoordinatorSet coordinators, Router router, OffsetRouting offsets, Executor ownWork) {
+      GroupCoordinators coordinators, Router router, OffsetRouting offsets, Executor ownWork) {
     this.ownWork = ownWork;
     this.coordinators = coordinators;
     this.router = router;

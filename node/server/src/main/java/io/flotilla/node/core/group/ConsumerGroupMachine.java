@@ -207,7 +207,7 @@ public final class ConsumerGroupMachine implements StateMachine {
         ConsumerGroup group = existingOrNew(command, timeMs);
         JoinMember join = command.getJoin();
         long bytes = GroupMemory.growth(group, join);
-        GroupLimits.requireRoom(group, groups.values(), join);
+        GroupLimits.requireCapacity(group, groups.values(), join);
         memory.require(join.getOwner(), bytes);
         KafkaCommands.join(group, join, timeMs);
         memory.charge(name, join.getOwner(), bytes);
@@ -261,7 +261,7 @@ public final class ConsumerGroupMachine implements StateMachine {
     }
   }
 
-  /** Any member may get the new partitions, so the user of each needs room for them. */
+  /** Any member may get the new partitions, so the user of each needs capacity for them. */
   private void update(String name, UpdateTopics news, long timeMs) {
     ConsumerGroup group = existing(name);
     long bytes = GroupMemory.growth(group, news.getTopicsList());
@@ -273,7 +273,7 @@ public final class ConsumerGroupMachine implements StateMachine {
       if (news.getGoneCount() == 0) {
         throw full;
       }
-      // Deleted topics make room. The coordinator proposes the others again.
+      // Deleted topics free memory. The coordinator proposes the others again.
       group.update(news.toBuilder().clearTopics().build(), timeMs);
       return;
     }

@@ -69,20 +69,20 @@ public final class GroupLimits {
     }
   }
 
-  /** Rejects a further member if its group or its coordinator has no room for it. */
-  static void requireRoom(ConsumerGroup group, Collection<ConsumerGroup> all, JoinMember join) {
+  /** Rejects a further member if its group or its coordinator has no capacity for it. */
+  static void requireCapacity(ConsumerGroup group, Collection<ConsumerGroup> all, JoinMember join) {
     if (group.members.containsKey(join.getMemberId()) || group.holder(join) != null) {
       return;
     }
-    requireRoom(group, all, join.getOwner());
+    requireCapacity(group, all, join.getOwner());
   }
 
-  static void requireRoom(ConsumerGroup group, Collection<ConsumerGroup> all, long owner) {
-    if (!hasRoom(owner, List.of(group), MEMBERS_MAX)) {
+  static void requireCapacity(ConsumerGroup group, Collection<ConsumerGroup> all, long owner) {
+    if (!hasCapacity(owner, List.of(group), MEMBERS_MAX)) {
       throw ConsumerGroup.limit(
           (group.members.size() + 1) + " members; the limit is " + MEMBERS_MAX + share(owner));
     }
-    if (!hasRoom(owner, all, COORDINATOR_MEMBERS_MAX)) {
+    if (!hasCapacity(owner, all, COORDINATOR_MEMBERS_MAX)) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_GROUP_LIMIT,
           "the groups of its coordinator have too many members; the limit is "
@@ -91,7 +91,7 @@ public final class GroupLimits {
     }
   }
 
-  private static boolean hasRoom(long owner, Collection<ConsumerGroup> in, int membersMax) {
+  private static boolean hasCapacity(long owner, Collection<ConsumerGroup> in, int membersMax) {
     return Owners.hasRoom(
         owner,
         in.stream().mapToInt(group -> group.members.size()).sum(),

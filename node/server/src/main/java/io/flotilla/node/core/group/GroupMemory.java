@@ -40,7 +40,7 @@ final class GroupMemory {
     }
   }
 
-  /** Throws GROUP_LIMIT unless the user's share has room for these bytes. */
+  /** Throws GROUP_LIMIT unless the user's share has capacity for these bytes. */
   void require(long owner, long bytes) {
     long own = byOwner.getOrDefault(owner, 0L);
     long free = GroupLimits.COORDINATOR_BYTES_MAX - total;
@@ -57,7 +57,8 @@ final class GroupMemory {
 
   /**
    * Whether a restore may record more topics of a user's groups. The source need not have recorded
-   * them, so they can be any number. A quarter leaves room for the groups that are still to come.
+   * them, so they can be any number. A quarter leaves capacity for the groups that are still to
+   * come.
    */
   boolean mayRestore(long owner, long bytes) {
     long own = byOwner.getOrDefault(owner, 0L) + bytes;

@@ -103,7 +103,7 @@ record KafkaCommands(ConsumerGroup group, Map<String, ConsumerGroup> all, GroupM
 
   private void complete(CompleteRound round, long leaderOwner, long timeMs) {
     requireOnly(group, CLASSIC);
-    requireRoom(round, leaderOwner);
+    requireCapacity(round, leaderOwner);
     Map<String, Member> before = new TreeMap<>(group.members);
     group.members.clear();
     for (MemberState row : round.getMembersList()) {
@@ -119,7 +119,7 @@ record KafkaCommands(ConsumerGroup group, Map<String, ConsumerGroup> all, GroupM
     group.fenceDue = true;
   }
 
-  private void requireRoom(CompleteRound round, long leaderOwner) {
+  private void requireCapacity(CompleteRound round, long leaderOwner) {
     long names =
         round.getMembersList().stream()
             .flatMap(row -> row.getTopicsList().stream())
@@ -133,7 +133,7 @@ record KafkaCommands(ConsumerGroup group, Map<String, ConsumerGroup> all, GroupM
           .filter(row -> !group.members.containsKey(row.getMemberId()))
           .map(MemberState::getOwner)
           .distinct()
-          .forEach(owner -> GroupLimits.requireRoom(group, all.values(), owner));
+          .forEach(owner -> GroupLimits.requireCapacity(group, all.values(), owner));
     }
     Map<Long, Long> growth = new TreeMap<>(); // by owner
     for (Member old : group.members.values()) {

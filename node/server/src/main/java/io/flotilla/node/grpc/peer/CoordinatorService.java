@@ -5,7 +5,7 @@ import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.stream.AdmittedStream;
 import io.flotilla.node.broker.stream.OpenStreams;
 import io.flotilla.node.broker.stream.QuotaMeter;
-import io.flotilla.node.coordinator.CoordinatorSet;
+import io.flotilla.node.coordinator.group.GroupCoordinators;
 import io.flotilla.node.grpc.call.GrpcStream;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc;
@@ -26,10 +26,10 @@ import io.grpc.stub.StreamObserver;
  */
 public final class CoordinatorService extends CoordinatorServiceGrpc.CoordinatorServiceImplBase {
 
-  private final CoordinatorSet coordinators;
+  private final GroupCoordinators coordinators;
   private final OpenStreams streams;
 
-  public CoordinatorService(CoordinatorSet coordinators, OpenStreams streams) {
+  public CoordinatorService(GroupCoordinators coordinators, OpenStreams streams) {
     this.streams = streams;
     this.coordinators = coordinators;
   }

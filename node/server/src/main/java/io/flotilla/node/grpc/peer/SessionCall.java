@@ -4,8 +4,8 @@ import io.flotilla.node.broker.member.NewestAssignment;
 import io.flotilla.node.broker.stream.AdmittedStream;
 import io.flotilla.node.broker.stream.RequestStream;
 import io.flotilla.node.broker.stream.StreamCall;
-import io.flotilla.node.coordinator.CoordinatorSet;
-import io.flotilla.node.coordinator.MemberLink;
+import io.flotilla.node.coordinator.group.GroupCoordinators;
+import io.flotilla.node.coordinator.group.MemberLink;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.OpenSessionRequest;
 import io.flotilla.proto.internal.v1.OpenSessionResponse;
@@ -15,18 +15,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The coordinator's side of a member's session: connects a stream from the member's node to {@link
- * CoordinatorSet}. Buffers only the newest assignment, however slow that node is. Runs entirely on
- * its serial executor.
+ * GroupCoordinators}. Buffers only the newest assignment, however slow that node is. Runs entirely
+ * on its serial executor.
  */
 final class SessionCall extends StreamCall<OpenSessionResponse>
     implements RequestStream<OpenSessionRequest>, MemberLink {
 
-  private final CoordinatorSet coordinators;
+  private final GroupCoordinators coordinators;
   private final NewestAssignment newest = new NewestAssignment(serial, this::pass);
-  private CoordinatorSet.@Nullable OpenSession session;
+  private GroupCoordinators.@Nullable OpenSession session;
   private @Nullable OpenSessionResponse assignment;
 
-  SessionCall(CoordinatorSet coordinators, AdmittedStream<OpenSessionResponse> stream) {
+  SessionCall(GroupCoordinators coordinators, AdmittedStream<OpenSessionResponse> stream) {
     super(stream);
     this.coordinators = coordinators;
   }
@@ -47,7 +47,7 @@ final class SessionCall extends StreamCall<OpenSessionResponse>
     if (writer.ended()) {
       return;
     }
-    CoordinatorSet.OpenSession open = session;
+    GroupCoordinators.OpenSession open = session;
     if (request.hasJoin() && open == null) {
       session = coordinators.open(request.getJoin(), this);
     } else if (request.hasRelease() && open != null) {
@@ -77,7 +77,7 @@ final class SessionCall extends StreamCall<OpenSessionResponse>
   @Override
   protected void cleanUp() {
     unregister();
-    CoordinatorSet.OpenSession open = session;
+    GroupCoordinators.OpenSession open = session;
     if (open != null) {
       open.close();
     }

@@ -1,4 +1,4 @@
-package io.flotilla.node.coordinator;
+package io.flotilla.node.coordinator.group;
 
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.queue.Hashes;
@@ -25,7 +25,7 @@ final class GroupSnapshots {
    * @param kafka by name, the groups whose members are Kafka clients
    */
   static List<GroupSnapshot> of(
-      Coordinator coordinator, Map<String, LiveGroup> kafka, ReadGroupsRequest request) {
+      GrpcCoordinator coordinator, Map<String, LiveGroup> kafka, ReadGroupsRequest request) {
     Stream<String> wanted =
         request.getNamesCount() > 0
             ? request.getNamesList().stream().distinct()
@@ -59,7 +59,7 @@ final class GroupSnapshots {
   }
 
   private static GroupSnapshot snapshot(
-      Coordinator coordinator,
+      GrpcCoordinator coordinator,
       @Nullable LiveGroup live,
       GroupImage stored,
       ReadGroupsRequest request) {

@@ -1,4 +1,4 @@
-package io.flotilla.node.coordinator;
+package io.flotilla.node.coordinator.group;
 
 import com.google.common.collect.ImmutableSet;
 import io.flotilla.node.core.metadata.TopicInfo;
@@ -51,7 +51,8 @@ final class ClassicMember {
         row.getKafka().getProtocolsList().stream()
             .map(KafkaProtocol::getName)
             .collect(ImmutableSet.toImmutableSet());
-    this.expiresMs = host.nowMs() + row.getSessionTimeoutMs() + Coordinator.FAIL_OVER.toMillis();
+    this.expiresMs =
+        host.nowMs() + row.getSessionTimeoutMs() + GrpcCoordinator.FAIL_OVER.toMillis();
   }
 
   /**

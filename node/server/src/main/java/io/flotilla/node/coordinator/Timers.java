@@ -7,10 +7,10 @@ import java.util.concurrent.ConcurrentHashMap;
  * Session timeouts of members whose stream has ended, with at most one timer per member. {@link
  * KafkaCoordinator} has one per group instead. Confined to flotilla-coordinator.
  */
-final class Expiries {
+public final class Timers {
 
   /** Runs a task on flotilla-coordinator after a delay, and returns a handle that cancels it. */
-  interface Timer {
+  public interface Timer {
     Runnable after(long ms, Runnable task);
   }
 
@@ -19,12 +19,12 @@ final class Expiries {
   private final Timer timer;
   private final Map<String, Pending> pending = new ConcurrentHashMap<>(); // by member id
 
-  Expiries(Timer timer) {
+  public Timers(Timer timer) {
     this.timer = timer;
   }
 
   /** Schedules the action for the member after a delay. Replaces the member's pending action. */
-  void after(long ms, String memberId, Runnable action) {
+  public void after(long ms, String memberId, Runnable action) {
     cancel(memberId);
     Runnable cancel =
         timer.after(
@@ -37,28 +37,28 @@ final class Expiries {
   }
 
   /** The time until the member's action runs; 0 if it has none. */
-  long leftMs(String memberId) {
+  public long leftMs(String memberId) {
     Pending one = pending.get(memberId);
     return one == null ? 0 : Math.max(0, (one.dueNanos - System.nanoTime()) / 1_000_000);
   }
 
   /** Any thread may ask this. */
-  boolean isEmpty() {
+  public boolean isEmpty() {
     return pending.isEmpty();
   }
 
-  boolean has(String memberId) {
+  public boolean has(String memberId) {
     return pending.containsKey(memberId);
   }
 
-  void cancel(String memberId) {
+  public void cancel(String memberId) {
     Pending before = pending.remove(memberId);
     if (before != null) {
       before.cancel.run();
     }
   }
 
-  void cancelAll() {
+  public void cancelAll() {
     pending.values().forEach(one -> one.cancel.run());
     pending.clear();
   }

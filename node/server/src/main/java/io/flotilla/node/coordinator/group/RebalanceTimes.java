@@ -1,4 +1,4 @@
-package io.flotilla.node.coordinator;
+package io.flotilla.node.coordinator.group;
 
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.metrics.Latency;
@@ -21,7 +21,7 @@ final class RebalanceTimes {
   }
 
   /** Updates the measurements of the consumer groups that changed. */
-  void update(Coordinator coordinator, Collection<String> names) {
+  void update(GrpcCoordinator coordinator, Collection<String> names) {
     for (String name : names) {
       GroupImage image = coordinator.groups().get(name);
       if (coordinator.leads() && image != null && image.isRebalancing()) {

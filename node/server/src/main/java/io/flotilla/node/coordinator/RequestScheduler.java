@@ -18,14 +18,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shares flotilla-coordinator between the requests of users. Each user has two queues: one for
- * heartbeats, and one for the rest. So joins do not hold up heartbeats, even without security. The
- * next request comes from the queue that has used the least CPU time. The thread's other tasks,
- * such as timers and gRPC sessions, run between short slices. Thread-safe.
+ * One user could keep flotilla-coordinator busy until the sessions of others expire. So each user
+ * has two queues: one for heartbeats, and one for the rest. Joins then do not hold up heartbeats,
+ * even without security. The next request comes from the queue that has used the least CPU time.
+ * The thread's other tasks, such as timers and gRPC sessions, run between short slices.
+ * Thread-safe.
  */
-final class RequestTurns {
+public final class RequestScheduler {
   /** The limit on unanswered requests. A queue gets half of what the others leave. */
-  static final long BYTES_MAX = 64 << 20;
+  public static final long BYTES_MAX = 64 << 20;
 
   /** Counts for each request in addition to its size. */
   private static final int REQUEST_BYTES = 512;
@@ -35,7 +36,7 @@ final class RequestTurns {
 
   private static final class Share {
     /** Completing one runs its request. */
-    final Queue<CompletableFuture<Void>> turns = new ArrayDeque<>();
+    final Queue<CompletableFuture<Void>> permits = new ArrayDeque<>();
 
     long spentNanos;
     boolean active; // It is in waiting, or its request runs.
@@ -53,20 +54,20 @@ final class RequestTurns {
   private final Queue<Share> waiting =
       new PriorityQueue<>(Comparator.comparingLong(share -> share.spentNanos));
 
-  /** Where a share begins that was idle. So it cannot save up time. */
+  /** The CPU time with which an idle queue starts again, so that it cannot save up time. */
   @GuardedBy("this")
   private long floorNanos;
 
   /**
    * @param cpuNanos the CPU time of the calling thread
    */
-  RequestTurns(Executor thread, LongSupplier cpuNanos) {
+  public RequestScheduler(Executor thread, LongSupplier cpuNanos) {
     this.thread = thread;
     this.cpuNanos = cpuNanos;
   }
 
-  /** Runs a request in its turn. Fails with THROTTLED if its queue has no room. */
-  <T> CompletableFuture<T> submit(
+  /** Queues a request for the thread. Fails with THROTTLED if its queue is full. */
+  public <T> CompletableFuture<T> submit(
       long owner, boolean heartbeat, int bytes, Supplier<CompletableFuture<T>> serve) {
     String name = (heartbeat ? "heartbeats of " : "requests of ") + Owners.name(owner);
     long size = (long) REQUEST_BYTES + bytes;
@@ -74,21 +75,22 @@ final class RequestTurns {
       return CompletableFuture.failedFuture(
           FlotillaException.throttled("too many requests wait for the coordinators", RETRY_AFTER));
     }
-    CompletableFuture<Void> turn = new CompletableFuture<>();
+    CompletableFuture<Void> permit = new CompletableFuture<>();
     CompletableFuture<T> response =
-        turn.thenCompose(now -> serve.get())
+        permit
+            .thenCompose(now -> serve.get())
             .whenComplete((value, fault) -> unanswered.release(name, size));
-    if (add(name, turn)) {
+    if (add(name, permit)) {
       thread.execute(this::runSlice);
     }
     return response;
   }
 
   /** Returns whether a slice must be started. */
-  private synchronized boolean add(String name, CompletableFuture<Void> turn) {
+  private synchronized boolean add(String name, CompletableFuture<Void> permit) {
     boolean idle = shares.isEmpty();
     Share share = shares.computeIfAbsent(name, any -> new Share());
-    share.turns.add(turn);
+    share.permits.add(permit);
     if (!share.active) {
       share.active = true;
       share.spentNanos = Math.max(share.spentNanos, floorNanos);
@@ -100,33 +102,33 @@ final class RequestTurns {
   private void runSlice() {
     long now = cpuNanos.getAsLong();
     for (long end = now + SLICE_NANOS; now < end; ) {
-      Turn next = take();
+      Scheduled next = take();
       if (next == null) {
         return;
       }
       long before = now;
-      next.start.complete(null);
+      next.permit.complete(null);
       now = cpuNanos.getAsLong();
       charge(next.share, now - before);
     }
     thread.execute(this::runSlice);
   }
 
-  private record Turn(Share share, CompletableFuture<Void> start) {}
+  private record Scheduled(Share share, CompletableFuture<Void> permit) {}
 
-  private synchronized @Nullable Turn take() {
+  private synchronized @Nullable Scheduled take() {
     Share share = waiting.poll();
     if (share == null) {
       shares.clear();
       return null;
     }
     floorNanos = share.spentNanos;
-    return new Turn(share, share.turns.remove());
+    return new Scheduled(share, share.permits.remove());
   }
 
   private synchronized void charge(Share share, long nanos) {
     share.spentNanos += nanos;
-    share.active = !share.turns.isEmpty();
+    share.active = !share.permits.isEmpty();
     if (share.active) {
       waiting.add(share);
     }

@@ -1,9 +1,10 @@
-package io.flotilla.node.coordinator;
+package io.flotilla.node.coordinator.group;
 
 import com.google.common.collect.LinkedHashMultimap;
 import com.google.common.collect.SetMultimap;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
+import io.flotilla.node.coordinator.Timers;
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.GroupKinds;
@@ -42,7 +43,7 @@ final class KafkaCoordinator {
   private static final Duration NOTE_EVERY_MAX = Duration.ofHours(1);
 
   private final KafkaHost host;
-  private final Expiries timers; // by group
+  private final Timers timers; // by group
   private final long noteEveryMs;
   private final Map<String, LiveGroup> groups = new HashMap<>();
 
@@ -54,9 +55,9 @@ final class KafkaCoordinator {
 
   private boolean leads;
 
-  KafkaCoordinator(KafkaHost host, Expiries.Timer timer, Duration retention) {
+  KafkaCoordinator(KafkaHost host, Timers.Timer timer, Duration retention) {
     this.host = host;
-    this.timers = new Expiries(timer);
+    this.timers = new Timers(timer);
     this.noteEveryMs = Math.min(NOTE_EVERY_MAX.toMillis(), retention.toMillis() / 10);
   }
 
@@ -75,7 +76,7 @@ final class KafkaCoordinator {
   void follow() {
     leads = false;
     timers.cancelAll();
-    groups.values().forEach(group -> group.abandon(Coordinator.notLeader(host.number())));
+    groups.values().forEach(group -> group.abandon(GrpcCoordinator.notLeader(host.number())));
     groups.clear();
   }
 
@@ -127,7 +128,8 @@ final class KafkaCoordinator {
     String name = request.getGroup();
     GroupImage image = host.image(name);
     if (!leads || (image != null && image.hasMembersBefore(host.generationMin()))) {
-      throw Coordinator.notLeader(host.number()); // TopicUpdates removes members after a recovery.
+      throw GrpcCoordinator.notLeader(
+          host.number()); // TopicUpdates removes members after a recovery.
     }
     boolean joins =
         request.hasJoin() || (request.hasConsumerHeartbeat() && request.getGeneration() == 0);
@@ -288,7 +290,7 @@ final class KafkaCoordinator {
   private KafkaCallResponse permit(KafkaCallRequest request) {
     GroupImage image = host.image(request.getGroup());
     if (!leads || image == null) {
-      throw Coordinator.notLeader(host.number());
+      throw GrpcCoordinator.notLeader(host.number());
     }
     ConsumerGroupState state = image.state();
     return KafkaCallResponse.newBuilder()

@@ -1,4 +1,4 @@
-package io.flotilla.node.coordinator;
+package io.flotilla.node.coordinator.group;
 
 import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.metadata.MetadataImage;
@@ -51,12 +51,12 @@ abstract class KafkaCoordinatorFixture {
   }
 
   MetadataImage metadata() {
-    return CoordinatorTest.topics(topics, 2, recoveries);
+    return GrpcCoordinatorTest.topics(topics, 2, recoveries);
   }
 
   CompletableFuture<ConsumerGroupOutcome> replicate(ConsumerGroupCommand command) {
     if (!majority) {
-      return CompletableFuture.failedFuture(Coordinator.notLeader(0));
+      return CompletableFuture.failedFuture(GrpcCoordinator.notLeader(0));
     }
     var stamped = command.toBuilder().setGenerationMin(metadata().generationMin(0));
     var entry = CoordinatorCommand.newBuilder().setTimeUnixMs(nowMs).addCommands(stamped);

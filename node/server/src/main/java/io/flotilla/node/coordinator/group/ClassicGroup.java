@@ -1,4 +1,4 @@
-package io.flotilla.node.coordinator;
+package io.flotilla.node.coordinator.group;
 
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.model.FlotillaException;
@@ -293,7 +293,7 @@ final class ClassicGroup implements LiveGroup {
     return nextMs(now);
   }
 
-  /** A static member keeps its place until its session ends. */
+  /** A static member stays in the group until its session ends. */
   private boolean isAwaited(ClassicMember member) {
     return phase == Phase.PREPARING
         ? member.joining == null && !member.isStatic()
@@ -355,7 +355,7 @@ final class ClassicGroup implements LiveGroup {
       }
       return;
     }
-    FlotillaException why = CoordinatorSet.rejection(fault);
+    FlotillaException why = GroupCoordinators.rejection(fault);
     boolean large = why.reason() == ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
     for (ClassicMember one : included) {
       one.refuse(large ? KafkaRefusal.MESSAGE_TOO_LARGE.because("" + why.getMessage()) : why);

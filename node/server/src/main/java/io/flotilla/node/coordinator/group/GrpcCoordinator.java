@@ -1,6 +1,7 @@
-package io.flotilla.node.coordinator;
+package io.flotilla.node.coordinator.group;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.node.coordinator.Timers;
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.core.group.WorkGroups;
 import io.flotilla.node.core.metadata.MetadataImage;
@@ -34,14 +35,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A group coordinator. While this node leads its partition, it has a session for each connected
- * member. When a member's stream ends, a timer starts ({@link Expiries}). When that fires, the
+ * member. When a member's stream ends, a timer starts ({@link Timers}). When that fires, the
  * coordinator proposes to remove the member, and {@code ConsumerGroupMachine} assigns its
  * partitions to others. After a change of leader, members have {@link #FAIL_OVER} more time to
  * reconnect. Confined to flotilla-coordinator.
  */
-final class Coordinator {
+final class GrpcCoordinator {
 
-  private static final Logger LOG = LoggerFactory.getLogger(Coordinator.class);
+  private static final Logger LOG = LoggerFactory.getLogger(GrpcCoordinator.class);
 
   /** Added to a member's session timeout, so it can find a new leader. */
   static final Duration FAIL_OVER = Duration.ofSeconds(3);
@@ -54,23 +55,23 @@ final class Coordinator {
   private final Function<ConsumerGroupCommand, CompletableFuture<ConsumerGroupOutcome>> log;
   private final Supplier<MetadataImage> metadata;
   private final Map<String, Session> sessions = new HashMap<>(); // by member id
-  private final Expiries expiries;
+  private final Timers expiries;
   private final TopicUpdates updates;
   private int failedRemovals; // in a row
   private volatile boolean leads; // read by any thread
 
-  Coordinator(
+  GrpcCoordinator(
       int number,
       Supplier<Map<String, GroupImage>> groups,
       Function<ConsumerGroupCommand, CompletableFuture<ConsumerGroupOutcome>> log,
       Supplier<MetadataImage> metadata,
-      Expiries.Timer timer) {
+      Timers.Timer timer) {
     this.number = number;
     this.groups = groups;
     this.log = log;
     this.metadata = metadata;
     this.updates = new TopicUpdates(number, subscriptions, log);
-    this.expiries = new Expiries(timer);
+    this.expiries = new Timers(timer);
   }
 
   boolean leads() {
@@ -196,7 +197,8 @@ final class Coordinator {
     if (fault != null) {
       GroupImage image = groups().get(session.group());
       session.end(
-          InstanceFencing.ofJoin(CoordinatorSet.rejection(fault), join, image, sessions.keySet()));
+          InstanceFencing.ofJoin(
+              GroupCoordinators.rejection(fault), join, image, sessions.keySet()));
       return;
     }
     MemberState member = member(session.group(), join.getMemberId());
@@ -251,7 +253,7 @@ final class Coordinator {
   }
 
   private void released(Session session, @Nullable Throwable fault) {
-    FlotillaException why = fault == null ? null : CoordinatorSet.rejection(fault);
+    FlotillaException why = fault == null ? null : GroupCoordinators.rejection(fault);
     // Other errors mean that the member is no longer in its group.
     if (why != null && ErrorClass.isTransient(why.reason())) {
       session.end(why);
@@ -276,7 +278,7 @@ final class Coordinator {
             .whenComplete(
                 (outcome, fault) -> {
                   if (fault != null && sessions.remove(leaving.memberId(), leaving)) {
-                    leaving.end(CoordinatorSet.rejection(fault)); // The node retries.
+                    leaving.end(GroupCoordinators.rejection(fault)); // The node retries.
                   }
                 });
   }

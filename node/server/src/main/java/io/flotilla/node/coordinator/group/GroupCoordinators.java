@@ -1,7 +1,10 @@
-package io.flotilla.node.coordinator;
+package io.flotilla.node.coordinator.group;
 
 import com.google.protobuf.Message;
 import io.flotilla.node.budget.Budget;
+import io.flotilla.node.coordinator.CoordinatorQueue;
+import io.flotilla.node.coordinator.GroupTime;
+import io.flotilla.node.coordinator.RequestScheduler;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.core.group.ConsumerGroupMachine;
 import io.flotilla.node.core.group.GroupImage;
@@ -44,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * Runs the coordinators whose partitions of the hidden topic this node leads. Thread-safe: all work
  * runs on one thread, flotilla-coordinator, which never blocks.
  */
-public final class CoordinatorSet implements AutoCloseable {
+public final class GroupCoordinators implements AutoCloseable {
 
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
 
@@ -60,13 +63,13 @@ public final class CoordinatorSet implements AutoCloseable {
   private final Supplier<MetadataImage> metadata;
   private final Duration retention;
   private final GroupTime time;
-  private final List<Coordinator> coordinators = new ArrayList<>(); // by partition number
+  private final List<GrpcCoordinator> coordinators = new ArrayList<>(); // by partition number
   private final List<KafkaCoordinator> kafka = new ArrayList<>(); // by partition number
   private final Map<PartitionId, Hosted> machines = new ConcurrentHashMap<>();
   private final List<CoordinatorQueue> queues = new ArrayList<>(); // by partition number
   private final TaskThread thread =
       new TaskThread("flotilla-coordinator", "coordinator task failed");
-  private final RequestTurns turns = new RequestTurns(thread, Budget::threadNanos);
+  private final RequestScheduler turns = new RequestScheduler(thread, Budget::threadNanos);
   private final AtomicBoolean topicsDue = new AtomicBoolean();
 
   /** The image of the last topic refresh, and its time. Confined to the thread. */
@@ -79,7 +82,7 @@ public final class CoordinatorSet implements AutoCloseable {
    * @param retention consumer groups that are unused for this long expire
    * @param time the clock for their timestamps and expiry
    */
-  public CoordinatorSet(
+  public GroupCoordinators(
       PartitionSet partitions,
       Supplier<MetadataImage> metadata,
       Duration retention,
@@ -94,7 +97,8 @@ public final class CoordinatorSet implements AutoCloseable {
       int number = i;
       queues.add(new CoordinatorQueue(thread, this::after, Time.SYSTEM, commands));
       coordinators.add(
-          new Coordinator(number, () -> groups(number), this::replicate, metadata, this::after));
+          new GrpcCoordinator(
+              number, () -> groups(number), this::replicate, metadata, this::after));
       var host =
           new KafkaHost(number, () -> machine(number), this::replicate, metadata, time, joining);
       kafka.add(new KafkaCoordinator(host, this::after, retention));
@@ -109,7 +113,7 @@ public final class CoordinatorSet implements AutoCloseable {
   public void start() {
     repeat(AGREE_EVERY, this::rolesChanged); // A partition may open after its leader is elected.
     repeat(AGREE_EVERY, () -> time.agree(metadata.get().nodes().keySet()));
-    repeat(CHECK_INTERVAL, () -> coordinators.forEach(Coordinator::refreshTopics));
+    repeat(CHECK_INTERVAL, () -> coordinators.forEach(GrpcCoordinator::refreshTopics));
     repeat(
         retention.compareTo(FORGET_EVERY_MAX) < 0 ? retention : FORGET_EVERY_MAX,
         this::forgetUnused);
@@ -167,7 +171,7 @@ public final class CoordinatorSet implements AutoCloseable {
     int number = Coordinators.of(command.getGroup());
     Function<Partition, CompletableFuture<AppendOutcome>> propose =
         led -> {
-          Coordinator.requireAllowed(command, metadata.get());
+          GrpcCoordinator.requireAllowed(command, metadata.get());
           long generationMin = metadata.get().generationMin(number);
           var stamped = command.toBuilder().setGenerationMin(generationMin).build();
           return led.propose(
@@ -196,7 +200,7 @@ public final class CoordinatorSet implements AutoCloseable {
       int number, Function<Partition, CompletableFuture<T>> request) {
     Partition partition = ledPartition(number);
     return partition == null
-        ? CompletableFuture.failedFuture(Coordinator.notLeader(number))
+        ? CompletableFuture.failedFuture(GrpcCoordinator.notLeader(number))
         : request.apply(partition);
   }
 
@@ -223,7 +227,7 @@ public final class CoordinatorSet implements AutoCloseable {
     thread.execute(
         () -> {
           checkRole(number); // Its state machine may have been replaced meanwhile.
-          Coordinator coordinator = coordinators.get(number);
+          GrpcCoordinator coordinator = coordinators.get(number);
           coordinator.changed(names);
           names.forEach(kafka.get(number)::settle);
           rebalanceTimes.update(coordinator, names);
@@ -233,7 +237,7 @@ public final class CoordinatorSet implements AutoCloseable {
   /** The current state of the consumer groups whose coordinators this node leads. */
   public List<GroupImage> led() {
     return coordinators.stream()
-        .filter(Coordinator::leads)
+        .filter(GrpcCoordinator::leads)
         .flatMap(coordinator -> coordinator.groups().values().stream())
         .toList();
   }
@@ -263,7 +267,7 @@ public final class CoordinatorSet implements AutoCloseable {
     if (!now.sharesTopics(checkedImage)) {
       checkedImage = now;
       topicsNanos = System.nanoTime();
-      coordinators.forEach(Coordinator::refreshTopics);
+      coordinators.forEach(GrpcCoordinator::refreshTopics);
     }
   }
 
@@ -313,7 +317,7 @@ public final class CoordinatorSet implements AutoCloseable {
   public CompletableFuture<List<GroupSnapshot>> read(ReadGroupsRequest request) {
     int number = request.getCoordinator();
     if (number < 0 || number >= Coordinators.COUNT) {
-      return CompletableFuture.failedFuture(Coordinator.notLeader(number));
+      return CompletableFuture.failedFuture(GrpcCoordinator.notLeader(number));
     }
     return confirmed(
         number,
@@ -354,7 +358,7 @@ public final class CoordinatorSet implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.execute(() -> coordinators.forEach(Coordinator::follow));
+    thread.execute(() -> coordinators.forEach(GrpcCoordinator::follow));
     thread.execute(() -> kafka.forEach(KafkaCoordinator::follow));
     thread.finish();
   }
@@ -363,7 +367,7 @@ public final class CoordinatorSet implements AutoCloseable {
   public final class OpenSession {
 
     // Confined to the thread.
-    private @Nullable Coordinator coordinator;
+    private @Nullable GrpcCoordinator coordinator;
     private @Nullable Session session;
 
     private void begin(int number, SessionJoin join, MemberLink link) {

@@ -1,4 +1,4 @@
-package io.flotilla.node.coordinator;
+package io.flotilla.node.coordinator.group;
 
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.core.metadata.MetadataImage;
@@ -67,8 +67,8 @@ final class TopicUpdates {
               .findFirst()
               .orElse(group.state().getOwner());
       boolean hasTime = owner == 0 || nanos.getOrDefault(owner, 0L) < NANOS_MAX;
-      boolean hasRoom = bytes.getOrDefault(owner, 0L) < BYTES_MAX;
-      if (hasTime && hasRoom && !pending.containsKey(group.state().getName())) {
+      boolean hasCapacity = bytes.getOrDefault(owner, 0L) < BYTES_MAX;
+      if (hasTime && hasCapacity && !pending.containsKey(group.state().getName())) {
         long start = System.nanoTime();
         bytes.merge(owner, update(image, group, owner), Long::sum);
         nanos.merge(owner, System.nanoTime() - start, Long::sum);

@@ -1,4 +1,4 @@
-package io.flotilla.node.coordinator;
+package io.flotilla.node.coordinator.group;
 
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
@@ -79,7 +79,7 @@ final class ClassicWrites {
                 LOG.warn(
                     "could not store members consumerGroup={}: {}",
                     group,
-                    CoordinatorSet.rejection(fault).getMessage());
+                    GroupCoordinators.rejection(fault).getMessage());
                 retryMs = host.nowMs() + KafkaHost.RETRY_MS;
               }
               wake.run();

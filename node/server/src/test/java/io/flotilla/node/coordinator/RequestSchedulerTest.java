@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** One user floods the coordinators' thread. The test fakes the thread and its CPU time. */
-class RequestTurnsTest {
+class RequestSchedulerTest {
   private static final long MALLORY = 7;
   private static final long VICTOR = 9;
   private static final long JOIN_NANOS = 20_000_000;
@@ -18,11 +18,11 @@ class RequestTurnsTest {
 
   private final Queue<Runnable> thread = new ArrayDeque<>();
   private long cpuNanos;
-  private final RequestTurns turns = new RequestTurns(thread::add, () -> cpuNanos);
+  private final RequestScheduler requests = new RequestScheduler(thread::add, () -> cpuNanos);
 
   /** Completes with the time at which it was served. */
   private CompletableFuture<Long> submit(long owner, boolean heartbeat, long nanos) {
-    return turns.submit(
+    return requests.submit(
         owner,
         heartbeat,
         0,
@@ -100,16 +100,16 @@ class RequestTurnsTest {
 
   @Test
   void unansweredJoinsTakeHalfOfTheMemoryAtMost() {
-    int bytes = (int) (RequestTurns.BYTES_MAX / 5);
+    int bytes = (int) (RequestScheduler.BYTES_MAX / 5);
     CompletableFuture<Long> rebalance = new CompletableFuture<>();
-    assertThat(turns.submit(MALLORY, false, bytes, () -> rebalance)).isNotDone();
-    assertThat(turns.submit(MALLORY, false, bytes, () -> rebalance)).isNotDone();
+    assertThat(requests.submit(MALLORY, false, bytes, () -> rebalance)).isNotDone();
+    assertThat(requests.submit(MALLORY, false, bytes, () -> rebalance)).isNotDone();
     runAll();
 
-    assertThat(turns.submit(MALLORY, false, bytes, () -> rebalance)).isCompletedExceptionally();
-    assertThat(turns.submit(VICTOR, false, bytes, () -> rebalance)).isNotDone();
+    assertThat(requests.submit(MALLORY, false, bytes, () -> rebalance)).isCompletedExceptionally();
+    assertThat(requests.submit(VICTOR, false, bytes, () -> rebalance)).isNotDone();
     assertThat(submit(VICTOR, true, HEARTBEAT_NANOS)).isNotDone();
     rebalance.complete(0L);
-    assertThat(turns.submit(MALLORY, false, bytes, () -> rebalance)).isNotDone();
+    assertThat(requests.submit(MALLORY, false, bytes, () -> rebalance)).isNotDone();
   }
 }

@@ -1,4 +1,4 @@
-package io.flotilla.node.coordinator;
+package io.flotilla.node.coordinator.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -277,7 +277,7 @@ class KafkaCoordinatorTest extends KafkaCoordinatorFixture {
 
     boolean answered(KafkaCallResponse response, @Nullable Throwable fault) {
       if (fault != null) {
-        assertThat(KafkaRefusal.nameIn(CoordinatorSet.rejection(fault)))
+        assertThat(KafkaRefusal.nameIn(GroupCoordinators.rejection(fault)))
             .isEqualTo("REBALANCE_IN_PROGRESS");
         stable = false;
       } else if (!stable && !syncing) {

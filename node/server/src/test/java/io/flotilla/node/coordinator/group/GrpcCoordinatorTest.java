@@ -1,4 +1,4 @@
-package io.flotilla.node.coordinator;
+package io.flotilla.node.coordinator.group;
 
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_LEADER_UNKNOWN;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_MEMBER_FENCED;
@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
  * written as partition numbers: "0 (1)" = the member has partition 0 and must release partition 1.
  * The test fakes the log and the clock.
  */
-class CoordinatorTest {
+class GrpcCoordinatorTest {
 
   private static final int SESSION_TIMEOUT_MS = 1_500;
   private static final long OWNER = 5;
@@ -53,7 +53,7 @@ class CoordinatorTest {
   private final List<ConsumerGroupCommand> proposed = new ArrayList<>();
   private int partitions = 2;
   private int recoveries;
-  private Coordinator coordinator = elected();
+  private GrpcCoordinator coordinator = elected();
   private Stream a = joins("a");
   private Stream b = joins("b");
 
@@ -199,7 +199,7 @@ class CoordinatorTest {
     assertThat(b.partitions).isEqualTo("1");
     clock.pass(SESSION_TIMEOUT_MS);
     assertThat(b.partitions).as("a may still be looking for the leader").isEqualTo("1");
-    clock.pass(Coordinator.FAIL_OVER.toMillis());
+    clock.pass(GrpcCoordinator.FAIL_OVER.toMillis());
     assertThat(b.partitions).isEqualTo("0 1");
   }
 
@@ -212,8 +212,8 @@ class CoordinatorTest {
     }
     replica.apply(joins.addCommands(Groups.join(member.setOwner(9)).setGroup("other")).build());
     List<String> waiting = new ArrayList<>();
-    Coordinator slow =
-        new Coordinator(
+    GrpcCoordinator slow =
+        new GrpcCoordinator(
             1,
             replica.machine()::images,
             command -> {
@@ -230,10 +230,11 @@ class CoordinatorTest {
   }
 
   /** A coordinator that knows only what was replicated. */
-  private Coordinator elected() {
+  private GrpcCoordinator elected() {
     replica.reopen();
-    Coordinator next =
-        new Coordinator(1, replica.machine()::images, this::replicate, this::topics, clock::after);
+    GrpcCoordinator next =
+        new GrpcCoordinator(
+            1, replica.machine()::images, this::replicate, this::topics, clock::after);
     next.lead();
     return next;
   }

@@ -1,4 +1,4 @@
-package io.flotilla.node.coordinator;
+package io.flotilla.node.coordinator.group;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

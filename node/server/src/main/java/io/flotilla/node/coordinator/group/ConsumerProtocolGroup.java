@@ -1,4 +1,4 @@
-package io.flotilla.node.coordinator;
+package io.flotilla.node.coordinator.group;
 
 import com.google.common.collect.Sets;
 import io.flotilla.node.core.group.GroupImage;
@@ -87,7 +87,8 @@ final class ConsumerProtocolGroup implements LiveGroup {
   private Heard session(MemberState row) {
     Heard heard = sessions.get(row.getMemberId());
     if (heard == null || heard.firstEpoch != row.getKafka().getFirstEpoch()) {
-      heard = new Heard(row, host.nowMs() + SESSION_TIMEOUT_MS + Coordinator.FAIL_OVER.toMillis());
+      heard =
+          new Heard(row, host.nowMs() + SESSION_TIMEOUT_MS + GrpcCoordinator.FAIL_OVER.toMillis());
       for (PartitionId id : owned(row)) {
         heard.told.put(id, heard.firstEpoch);
       }

@@ -1,4 +1,4 @@
-package io.flotilla.node.coordinator;
+package io.flotilla.node.coordinator.group;
 
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.core.group.GroupLimits;
@@ -60,11 +60,11 @@ final class ConsumerJoins {
     if (!wanted.getKafka().equals(row.getKafka())) {
       return propose(wanted); // The client asks for something else, so it must learn of a refusal.
     }
-    // Another member may take the last room first, or the coordinator's memory may be full.
+    // Another member may use up the capacity first, or the coordinator's memory may be full.
     return propose(wanted)
         .exceptionally(
             fault -> {
-              FlotillaException why = CoordinatorSet.rejection(fault);
+              FlotillaException why = GroupCoordinators.rejection(fault);
               if (why.reason() != ErrorReason.ERROR_REASON_GROUP_LIMIT) {
                 throw why;
               }
@@ -122,7 +122,7 @@ final class ConsumerJoins {
     return topics.stream().filter(topic -> !leftOut.contains(topic)).toList();
   }
 
-  /** The matches that are new to the group, and for which it has no room. */
+  /** The matches that are new to the group, and for which it has no capacity. */
   private Set<String> leftOut(MemberState row, KafkaCallRequest request) {
     KafkaConsumerHeartbeat beat = request.getConsumerHeartbeat();
     GroupImage group = host.image(name);
@@ -156,7 +156,7 @@ final class ConsumerJoins {
     }
     if (!leftOut.isEmpty()) {
       warn(
-          "no room for %d of them, such as %s; a group reads at most %d topics and %d partitions"
+          "no capacity for %d of them, such as %s; a group reads at most %d topics and %d partitions"
               .formatted(
                   leftOut.size(),
                   leftOut.iterator().next(),

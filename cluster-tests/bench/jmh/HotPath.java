@@ -5,7 +5,6 @@ import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.cli.bench.Payloads;
 import io.flotilla.node.core.Applied;
-import io.flotilla.node.core.group.ConsumerGroupMachine;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.PartitionRaftGroupMachine;
 import io.flotilla.node.model.PartitionId;
@@ -94,12 +93,7 @@ public class HotPath {
             (what, why) -> {
               throw new IllegalStateException(what, why);
             });
-    machine =
-        new PartitionRaftGroupMachine(
-            1_000,
-            store,
-            (partition, bounds) -> {},
-            place -> new ConsumerGroupMachine(place.number(), store, names -> {}));
+    machine = new PartitionRaftGroupMachine(1_000, store, (partition, bounds) -> {}, List.of());
     apply();
   }
 

@@ -18,7 +18,7 @@ import com.tngtech.archunit.junit.ArchTests;
  * 4  membership | backup                  → router; backup also → backup.save, backup.restore
  * 4  router                               → partition, controller, raft
  * 3  queue                                → core; no threads, no clocks, no Raft
- * 3  coordinator                          → partition
+ * 3  coordinator.group → coordinator      → partition; no threads or clocks of their own
  * 3  partition | controller               → raft, core images and readers, store
  * 3  backup.save | backup.restore         → backup.format → core, bucket; no threads, no Raft
  * 2  raft                                 → .election, .disk → .ratis → .interceptor → .group

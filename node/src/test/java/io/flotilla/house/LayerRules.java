@@ -146,6 +146,29 @@ final class LayerRules {
           .dependOnClassesThat(resideInAnyPackage(RAFT, CONTROLLER, ROUTER, ABOVE_ROUTER, NODE));
 
   @ArchTest
+  static final ArchRule theRuntimeOfCoordinatorsKnowsNoShard =
+      noClasses()
+          .that(resideInAPackage(NODE + ".coordinator"))
+          .should()
+          .dependOnClassesThat(
+              resideInAnyPackage(NODE + ".coordinator.*", NODE + ".core.group")
+                  .or(nameMatching(".*\\.(ConsumerGroup|Kafka)\\w*")));
+
+  /** A simulation runs the coordinators, with its own thread and clock. */
+  @ArchTest
+  static final ArchRule coordinatorsAreGivenTheirThreadAndClock =
+      noClasses()
+          .that(resideInAPackage(COORDINATOR))
+          .should()
+          .callMethod(System.class, "currentTimeMillis")
+          .orShould()
+          .callMethod(System.class, "nanoTime")
+          .orShould()
+          .accessField(Time.class, "SYSTEM")
+          .orShould()
+          .dependOnClassesThat(nameMatching(".*\\.(TaskThread|Thread|Executors)"));
+
+  @ArchTest
   static final ArchRule theRouterDoesNotLookUp =
       noClasses()
           .that(resideInAPackage(ROUTER))

@@ -1,7 +1,6 @@
 package io.flotilla.task;
 
 import java.time.Duration;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -17,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * the thread continues. An exception that repeats is logged once a minute. After the thread has
  * ended, tasks are dropped. Thread-safe.
  */
-public final class TaskThread implements Executor, AutoCloseable {
+public final class TaskThread implements TimedExecutor, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(TaskThread.class);
   private static final Duration END_MAX = Duration.ofSeconds(10);
@@ -55,22 +54,14 @@ public final class TaskThread implements Executor, AutoCloseable {
     pool.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
-  /**
-   * Runs the task periodically until the thread ends.
-   *
-   * @param pause between the end of one run and the next
-   */
+  @Override
   public void repeat(Duration first, Duration pause, Runnable task) {
     var unused =
         pool.scheduleWithFixedDelay(
             () -> run(task), first.toNanos(), pause.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /**
-   * Runs the task once, after the delay.
-   *
-   * @return an action that cancels the task, unless it has started
-   */
+  @Override
   public Runnable after(Duration delay, Runnable task) {
     Future<?> timer = pool.schedule(() -> run(task), delay.toNanos(), TimeUnit.NANOSECONDS);
     return () -> timer.cancel(false);

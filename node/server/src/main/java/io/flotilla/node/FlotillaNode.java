@@ -8,6 +8,7 @@ import io.flotilla.node.broker.cluster.ClusterDependencies;
 import io.flotilla.node.broker.group.GroupDependencies;
 import io.flotilla.node.broker.request.BrokerSettings;
 import io.flotilla.node.broker.verify.Scrubber;
+import io.flotilla.node.budget.Budget;
 import io.flotilla.node.config.MemoryPlan;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.config.PartitionConfig;
@@ -17,6 +18,8 @@ import io.flotilla.node.controller.MemberRepair;
 import io.flotilla.node.controller.MetadataProposer;
 import io.flotilla.node.controller.NodeWatch;
 import io.flotilla.node.controller.ReplicaBalancer;
+import io.flotilla.node.coordinator.CoordinatorLog;
+import io.flotilla.node.coordinator.CoordinatorRuntime;
 import io.flotilla.node.coordinator.GroupTime;
 import io.flotilla.node.coordinator.group.GroupCoordinators;
 import io.flotilla.node.core.StateMachine;
@@ -65,6 +68,7 @@ import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.trace.Traces;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.task.TaskThread;
 import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
 import java.util.List;
@@ -113,6 +117,9 @@ public final class FlotillaNode implements AutoCloseable {
   private final Web web;
   private final NodeSecurity security;
   private final Traces traces;
+  private final GroupCoordinators consumerGroups;
+  private final TaskThread coordinatorThread =
+      new TaskThread("flotilla-coordinator", "coordinator task failed");
   private volatile Stage stage = Stage.FORMING;
 
   // RoleChanges or tests use these, too.
@@ -122,7 +129,7 @@ public final class FlotillaNode implements AutoCloseable {
   final IdentityCheck identity;
   final LocalMetadata metadata = new LocalMetadata(images);
   final PartitionSet partitions;
-  final GroupCoordinators coordinators;
+  final CoordinatorRuntime coordinators;
   final ReportExchange reports;
   final MetadataObserver observer;
   final LeaderChanges leaderChanges = new LeaderChanges(Time.SYSTEM);
@@ -187,9 +194,6 @@ public final class FlotillaNode implements AutoCloseable {
     security.time().follow(peers::clocks, () -> book.nodes().size());
     TrustedTime trusted = new TrustedTime(config.id(), Time.SYSTEM, peers::clocks);
     GroupTime time = new GroupTime(trusted, Time.SYSTEM);
-    coordinators =
-        new GroupCoordinators(partitions, images::get, config.groups().offsetRetention(), time);
-    coordinators.measureBy(MetricsSetup.rebalanceTimes(meters));
     partitions.refuseBy(disks);
     partitions.measureBy(traffic);
     balancer =
@@ -203,6 +207,16 @@ public final class FlotillaNode implements AutoCloseable {
     MetadataRaftGroup group =
         new MetadataRaftGroup(raft, images, observer, new MetadataFeed(raft, store, images));
     router = new Router(config.id(), raft, partitions, group, channels, proposer, book);
+    coordinators =
+        new CoordinatorRuntime(
+            coordinatorThread,
+            time,
+            Budget::threadNanos,
+            images::get,
+            id -> CoordinatorLog.of(partitions.get(id)));
+    consumerGroups =
+        new GroupCoordinators(
+            coordinators, config.groups().offsetRetention(), MetricsSetup.rebalanceTimes(meters));
     membership = Membership.of(router, raft);
     monitor = new HealthMonitor(router, peers, membership.readiness(), diskGuard.folders());
     partitions.leaveWhen(router::isCaughtUp);
@@ -241,7 +255,7 @@ public final class FlotillaNode implements AutoCloseable {
             new ClusterDependencies(
                 controller, replicas, recovery, identity, peers::silence, diskGuard::status, facts),
             new GroupDependencies(
-                coordinators, partitions, config.groups().offsetRetention(), time),
+                consumerGroups, partitions, config.groups().offsetRetention(), time),
             backups,
             security,
             meters,
@@ -255,7 +269,7 @@ public final class FlotillaNode implements AutoCloseable {
             reports,
             membership,
             partitions.exports());
-    var forNodes = Listeners.forNodes(forPeers, coordinators, backups, broker);
+    var forNodes = Listeners.forNodes(forPeers, consumerGroups, backups, broker);
     listeners = new Listeners(config, settings, broker, identity, security, health, forNodes);
     broker.budget().limitBuffers(() -> memory.bufferBytes(config, raft.groups().size()));
     metricsSetup =
@@ -269,7 +283,7 @@ public final class FlotillaNode implements AutoCloseable {
                 store,
                 raft,
                 partitions,
-                coordinators,
+                consumerGroups,
                 broker.unclaimedLag(),
                 scrubber,
                 cleaner,
@@ -331,7 +345,7 @@ public final class FlotillaNode implements AutoCloseable {
     long started = System.nanoTime();
     images.listen(() -> learnRecoveries(images.get()));
     images.listen(partitions::metadataChanged);
-    images.listen(coordinators::metadataChanged);
+    images.listen(consumerGroups::metadataChanged);
     images.listen(lost::metadataChanged);
     images.listen(backups::metadataChanged);
     security.start();
@@ -352,7 +366,7 @@ public final class FlotillaNode implements AutoCloseable {
     monitor.start(broker.streams()::redirect);
     partitions.start();
     coordinators.start();
-    balancer.postponeWhile(coordinators::awaitsMember);
+    balancer.postponeWhile(consumerGroups::awaitsMember);
     balancer.start();
     cleaner.start(config.topics().cleanupInterval());
     members.start();
@@ -427,6 +441,7 @@ public final class FlotillaNode implements AutoCloseable {
     closing.step(traces::close);
     closing.step(security::close);
     closing.step(coordinators::close);
+    closing.step(coordinatorThread::finish);
     closing.step(partitions::close);
     closing.step(channels::close);
     closing.step(lost::close);

@@ -1,11 +1,11 @@
 package io.flotilla.node.coordinator;
 
-import io.flotilla.node.budget.Budget;
 import io.flotilla.node.budget.CpuAllowance;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Owners;
 import io.flotilla.node.model.Time;
 import io.flotilla.task.Slots;
+import io.flotilla.task.TimedExecutor;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -16,26 +16,27 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The requests that wait for one coordinator's log. Each user has a share of the queue, and only
- * one small round of requests in the log at a time. So another user waits for that round at most. A
- * user whose rounds take too much CPU time to apply is delayed. Requests without a login are passed
- * on immediately. Confined to flotilla-coordinator, except {@link #measure}.
+ * One user could fill a coordinator's log with commands that are costly to apply. So requests wait
+ * here. Each user has a share of the queue, and only one small round of requests in the log at a
+ * time. Another user waits for that round at most. A user whose rounds take too much CPU time to
+ * apply is delayed. Requests without a login are passed on immediately. Confined to
+ * flotilla-coordinator, except {@link #measure}.
  */
-public final class CoordinatorQueue {
+final class CoordinatorQueue {
 
   /** The limit on unanswered requests. Further ones are rejected. */
   static final int WAITING_MAX = 10_000;
 
   /** The limit on their bytes, for all coordinators of a node. */
-  public static final long WAITING_BYTES_MAX = 64 << 20;
+  static final long WAITING_BYTES_MAX = 64 << 20;
 
-  /** The limit on consumer groups in a round. The partitions of each are assigned anew. */
-  static final int ROUND_GROUPS_MAX = 4;
+  /** The limit on keys in a round. Each is costly: a changed consumer group is assigned anew. */
+  static final int ROUND_KEYS_MAX = 4;
 
   private static final int ROUND_BYTES_MAX = 256 << 10;
 
@@ -47,7 +48,7 @@ public final class CoordinatorQueue {
 
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
-  private record Request(String group, int bytes, Supplier<CompletableFuture<?>> send) {}
+  private record Request(String key, int bytes, Supplier<CompletableFuture<?>> send) {}
 
   private final class User {
     final Queue<Request> queue = new ArrayDeque<>();
@@ -62,14 +63,14 @@ public final class CoordinatorQueue {
 
   private final Slots waiting = new Slots(WAITING_MAX);
   private final Map<Long, User> users = new ConcurrentHashMap<>(); // by owner
-  private final Executor thread;
-  private final Timers.Timer timer;
+  private final TimedExecutor thread;
+  private final LongSupplier cpuNanos;
   private final Time time;
   private final Slots waitingBytes;
 
-  public CoordinatorQueue(Executor thread, Timers.Timer timer, Time time, Slots waitingBytes) {
+  CoordinatorQueue(TimedExecutor thread, LongSupplier cpuNanos, Time time, Slots waitingBytes) {
     this.thread = thread;
-    this.timer = timer;
+    this.cpuNanos = cpuNanos;
     this.time = time;
     this.waitingBytes = waitingBytes;
   }
@@ -77,15 +78,14 @@ public final class CoordinatorQueue {
   /**
    * Queues a request for the log. Fails with THROTTLED if the user's share of the queue is full.
    *
-   * @param group the consumer group that it changes; empty if none
+   * @param key what it changes; empty for a read
    */
-  public <T> CompletableFuture<T> submit(
-      long owner, String group, int bytes, Supplier<CompletableFuture<T>> send) {
+  <T> CompletableFuture<T> submit(
+      long owner, String key, int bytes, Supplier<CompletableFuture<T>> send) {
     String name = Owners.name(owner);
     if (!tryAcquire(name, bytes)) {
       return CompletableFuture.failedFuture(
-          FlotillaException.throttled(
-              "too many changes of consumer groups are waiting", RETRY_AFTER));
+          FlotillaException.throttled("too many changes wait for the coordinator", RETRY_AFTER));
     }
     CompletableFuture<Void> permit = new CompletableFuture<>();
     CompletableFuture<T> response =
@@ -99,7 +99,7 @@ public final class CoordinatorQueue {
     User user = users.computeIfAbsent(owner, any -> new User());
     user.queue.add(
         new Request(
-            group,
+            key,
             REQUEST_BYTES + bytes,
             () -> {
               permit.complete(null);
@@ -136,12 +136,12 @@ public final class CoordinatorQueue {
       return;
     }
     List<CompletableFuture<?>> round = new ArrayList<>();
-    Set<String> groups = new HashSet<>();
+    Set<String> keys = new HashSet<>();
     long bytes = 0;
     for (Request next = user.queue.peek(); next != null; next = user.queue.peek()) {
-      groups.add(next.group);
+      keys.add(next.key);
       bytes += next.bytes;
-      if (!round.isEmpty() && (groups.size() > ROUND_GROUPS_MAX || bytes > ROUND_BYTES_MAX)) {
+      if (!round.isEmpty() && (keys.size() > ROUND_KEYS_MAX || bytes > ROUND_BYTES_MAX)) {
         break;
       }
       round.add(user.queue.remove().send.get());
@@ -156,23 +156,20 @@ public final class CoordinatorQueue {
     double debtNanos = (double) spent - user.balanceNanos();
     user.allowance.spend(spent);
     if (debtNanos > 0) {
-      var unused = timer.after((long) (debtNanos / THREAD_PART / 1e6), () -> sendRound(user));
+      var unused =
+          thread.after(Duration.ofNanos((long) (debtNanos / THREAD_PART)), () -> sendRound(user));
     } else {
       sendRound(user);
     }
   }
 
-  /** Runs work of the state machine, and charges its CPU time. Called on the apply thread. */
-  public void measure(Runnable work, long owner) {
-    long before = Budget.threadNanos();
+  /** Runs work, and charges its CPU time. The apply thread may call this, too. */
+  void measure(Runnable work, long owner) {
+    long before = cpuNanos.getAsLong();
     work.run();
-    charge(owner, Budget.threadNanos() - before);
-  }
-
-  public void charge(long owner, long nanos) {
     User user = users.get(owner); // A follower knows no users.
     if (user != null) {
-      user.spentNanos.addAndGet(nanos);
+      user.spentNanos.addAndGet(cpuNanos.getAsLong() - before);
     }
   }
 }

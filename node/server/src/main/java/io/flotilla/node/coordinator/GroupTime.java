@@ -76,7 +76,7 @@ public final class GroupTime implements Time {
    *
    * @param nodes all nodes of the cluster
    */
-  public void agree(Set<Integer> nodes) {
+  void agree(Set<Integer> nodes) {
     trusted.now(nodes).ifPresent(now -> agreed = new Agreed(now, nanos(), nodes.size() == 1));
   }
 }

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * The thread's other tasks, such as timers and gRPC sessions, run between short slices.
  * Thread-safe.
  */
-public final class RequestScheduler {
+final class RequestScheduler {
   /** The limit on unanswered requests. A queue gets half of what the others leave. */
-  public static final long BYTES_MAX = 64 << 20;
+  static final long BYTES_MAX = 64 << 20;
 
   /** Counts for each request in addition to its size. */
   private static final int REQUEST_BYTES = 512;
@@ -61,13 +61,13 @@ public final class RequestScheduler {
   /**
    * @param cpuNanos the CPU time of the calling thread
    */
-  public RequestScheduler(Executor thread, LongSupplier cpuNanos) {
+  RequestScheduler(Executor thread, LongSupplier cpuNanos) {
     this.thread = thread;
     this.cpuNanos = cpuNanos;
   }
 
   /** Queues a request for the thread. Fails with THROTTLED if its queue is full. */
-  public <T> CompletableFuture<T> submit(
+  <T> CompletableFuture<T> submit(
       long owner, boolean heartbeat, int bytes, Supplier<CompletableFuture<T>> serve) {
     String name = (heartbeat ? "heartbeats of " : "requests of ") + Owners.name(owner);
     long size = (long) REQUEST_BYTES + bytes;

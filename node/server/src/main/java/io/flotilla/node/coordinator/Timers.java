@@ -1,45 +1,47 @@
 package io.flotilla.node.coordinator;
 
+import io.flotilla.task.TimedExecutor;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Session timeouts of members whose stream has ended, with at most one timer per member. {@link
- * KafkaCoordinator} has one per group instead. Confined to flotilla-coordinator.
+ * A shard's timers, at most one for each key. They exist only while this node leads the
+ * coordinator. Confined to flotilla-coordinator.
  */
 public final class Timers {
 
-  /** Runs a task on flotilla-coordinator after a delay, and returns a handle that cancels it. */
-  public interface Timer {
-    Runnable after(long ms, Runnable task);
-  }
-
   private record Pending(long dueNanos, Runnable cancel) {}
 
-  private final Timer timer;
-  private final Map<String, Pending> pending = new ConcurrentHashMap<>(); // by member id
+  private final ShardContext context;
+  private final TimedExecutor thread;
+  private final Map<String, Pending> pending = new ConcurrentHashMap<>();
 
-  public Timers(Timer timer) {
-    this.timer = timer;
+  Timers(ShardContext context, TimedExecutor thread) {
+    this.context = context;
+    this.thread = thread;
   }
 
-  /** Schedules the action for the member after a delay. Replaces the member's pending action. */
-  public void after(long ms, String memberId, Runnable action) {
-    cancel(memberId);
+  /** Runs the action after a delay, instead of the key's pending one. A follower ignores this. */
+  public void after(long ms, String key, Runnable action) {
+    if (!context.leads()) {
+      return;
+    }
+    cancel(key);
     Runnable cancel =
-        timer.after(
-            ms,
+        thread.after(
+            Duration.ofMillis(ms),
             () -> {
-              pending.remove(memberId);
+              pending.remove(key);
               action.run();
             });
-    pending.put(memberId, new Pending(System.nanoTime() + ms * 1_000_000, cancel));
+    pending.put(key, new Pending(context.time().nanos() + ms * 1_000_000, cancel));
   }
 
-  /** The time until the member's action runs; 0 if it has none. */
-  public long leftMs(String memberId) {
-    Pending one = pending.get(memberId);
-    return one == null ? 0 : Math.max(0, (one.dueNanos - System.nanoTime()) / 1_000_000);
+  /** The time until the key's action runs; 0 if it has none. */
+  public long leftMs(String key) {
+    Pending one = pending.get(key);
+    return one == null ? 0 : Math.max(0, (one.dueNanos - context.time().nanos()) / 1_000_000);
   }
 
   /** Any thread may ask this. */
@@ -47,18 +49,18 @@ public final class Timers {
     return pending.isEmpty();
   }
 
-  public boolean has(String memberId) {
-    return pending.containsKey(memberId);
+  public boolean has(String key) {
+    return pending.containsKey(key);
   }
 
-  public void cancel(String memberId) {
-    Pending before = pending.remove(memberId);
+  public void cancel(String key) {
+    Pending before = pending.remove(key);
     if (before != null) {
       before.cancel.run();
     }
   }
 
-  public void cancelAll() {
+  void cancelAll() {
     pending.values().forEach(one -> one.cancel.run());
     pending.clear();
   }

@@ -1,7 +1,7 @@
 /**
- * Coordinates consumer groups on this node: member sessions, timers, and proposals to the groups'
- * state machines. Only proposes commands; never changes state directly. Everything runs on one
- * thread, flotilla-coordinator. Used by the router's layer and above.
+ * The runtime for coordinators: their thread, leadership, timers and queues. The logic is in
+ * shards, which have packages below this one and are unknown here. Start with {@code
+ * CoordinatorRuntime}.
  */
 @NullMarked
 package io.flotilla.node.coordinator;

@@ -424,6 +424,11 @@ public final class Partition {
     return closed() || replica.isStale();
   }
 
+  /** The present term of its Raft group, as this replica knows it. */
+  public long term() {
+    return replica.status().term();
+  }
+
   public ReplicaStatus status() {
     return ReplicaStatus.of(this, replica.status(), requireNonNull(sized.get()));
   }

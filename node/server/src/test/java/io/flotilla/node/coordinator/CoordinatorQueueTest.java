@@ -2,8 +2,6 @@ package io.flotilla.node.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.node.model.ManualTime;
-import io.flotilla.task.ManualTimers;
 import io.flotilla.task.Slots;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,10 +14,10 @@ class CoordinatorQueueTest {
   private static final long MALLORY = 7;
   private static final long VICTOR = 9;
 
-  private final ManualTime time = new ManualTime();
-  private final ManualTimers timers = new ManualTimers();
+  private final ManualThread thread = new ManualThread();
+  private long cpuNanos;
   private final CoordinatorQueue queue =
-      new CoordinatorQueue(Runnable::run, timers::after, time, new Slots(1 << 20));
+      new CoordinatorQueue(thread, () -> cpuNanos, thread, new Slots(1 << 20));
 
   /** The groups of the requests that are in the log, in their order. */
   private final List<String> log = new ArrayList<>();
@@ -45,8 +43,7 @@ class CoordinatorQueueTest {
   }
 
   private void pass(Duration duration) {
-    time.pass(duration);
-    timers.pass(duration.toMillis());
+    thread.pass(duration.toMillis());
   }
 
   @Test
@@ -91,7 +88,7 @@ class CoordinatorQueueTest {
   @Test
   void aUserBeyondTwoSecondsOfCpuTimeGetsATenthOfTheThread() {
     assertThat(submit(MALLORY, "costly")).isNotDone();
-    queue.charge(MALLORY, Duration.ofSeconds(3).toNanos());
+    queue.measure(() -> cpuNanos += Duration.ofSeconds(3).toNanos(), MALLORY);
     applyLog();
 
     assertThat(submit(MALLORY, "next")).isNotDone();

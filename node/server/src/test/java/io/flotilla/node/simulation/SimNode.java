@@ -5,6 +5,7 @@ import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.core.group.ConsumerGroupMachine;
 import io.flotilla.node.core.group.GroupImage;
+import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.core.log.LogStaging;
@@ -152,15 +153,7 @@ final class SimNode {
     if (group == SimMember.COORDINATOR) {
       coordinators.clear();
     }
-    return new PartitionRaftGroupMachine(
-        group,
-        store(),
-        replica,
-        prefix -> {
-          var machine = new ConsumerGroupMachine(prefix.number(), store(), names -> {});
-          coordinators.put(prefix.partition(), machine);
-          return machine;
-        });
+    return new PartitionRaftGroupMachine(group, store(), replica, Groups.in(store(), coordinators));
   }
 
   private void heard(MetadataImage next) {

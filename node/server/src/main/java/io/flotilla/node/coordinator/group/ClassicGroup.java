@@ -42,7 +42,7 @@ final class ClassicGroup implements LiveGroup {
   }
 
   private final String name;
-  private final KafkaHost host;
+  private final GroupShard shard;
   private final Runnable wake;
   private final ClassicMembers members = new ClassicMembers();
   private final KafkaGroup.Builder round = KafkaGroup.newBuilder().setClassic(true);
@@ -58,15 +58,15 @@ final class ClassicGroup implements LiveGroup {
   /**
    * @param wake has {@link #advance} called soon
    */
-  ClassicGroup(String name, KafkaHost host, Runnable wake) {
+  ClassicGroup(String name, GroupShard shard, Runnable wake) {
     this.name = name;
-    this.host = host;
+    this.shard = shard;
     this.wake = wake;
-    this.writes = new ClassicWrites(name, host, wake);
-    GroupImage image = host.image(name);
+    this.writes = new ClassicWrites(name, shard, wake);
+    GroupImage image = shard.image(name);
     if (image != null) {
       round.mergeFrom(image.state().getKafka()).clearRebalanceDue();
-      image.members().forEach((id, row) -> members.byId.put(id, new ClassicMember(host, row)));
+      image.members().forEach((id, row) -> members.byId.put(id, new ClassicMember(shard, row)));
       members.all().forEach(member -> member.stored = true);
       if (image.isRebalancing()) {
         prepare();
@@ -80,7 +80,7 @@ final class ClassicGroup implements LiveGroup {
   CompletableFuture<KafkaCallResponse> join(KafkaCallRequest request, @Nullable String newId) {
     KafkaJoin join = request.getJoin();
     ClassicMember before = newId == null ? sender(request) : members.ofInstance(request);
-    ClassicMember member = ClassicMember.joining(host, request, newId, before);
+    ClassicMember member = ClassicMember.joining(shard, request, newId, before);
     boolean sameType = join.getProtocolType().equals(round.getProtocolType());
     members.requireFit(member, before, sameType);
     if (before != null && newId == null && sameType && isRepeated(before, member)) {
@@ -93,7 +93,7 @@ final class ClassicGroup implements LiveGroup {
     member.joining = response;
     round.setProtocolType(join.getProtocolType());
     if (before == null) {
-      gatherEndMs = host.nowMs() + GATHER_MS;
+      gatherEndMs = shard.nowMs() + GATHER_MS;
     } else {
       drop(before, newId == null ? rebalancing() : ClassicMembers.fenced());
       member.stored = newId == null && before.stored;
@@ -109,7 +109,7 @@ final class ClassicGroup implements LiveGroup {
   /** Throws unless a new member could join now. */
   void requireFit(KafkaCallRequest request) {
     boolean sameType = request.getJoin().getProtocolType().equals(round.getProtocolType());
-    members.requireFit(ClassicMember.joining(host, request, "", null), null, sameType);
+    members.requireFit(ClassicMember.joining(shard, request, "", null), null, sameType);
   }
 
   /** Whether the member only missed its answer. A leader joins again to assign anew. */
@@ -193,8 +193,8 @@ final class ClassicGroup implements LiveGroup {
 
   private ClassicMember sender(KafkaCallRequest request) {
     ClassicMember member = members.sender(request);
-    if (member.stored && !host.members(name).containsKey(member.id())) {
-      throw KafkaHost.unknownMember();
+    if (member.stored && !shard.members(name).containsKey(member.id())) {
+      throw LiveGroup.unknownMember();
     }
     return member;
   }
@@ -230,7 +230,7 @@ final class ClassicGroup implements LiveGroup {
   private void prepare() {
     if (phase != Phase.PREPARING) {
       phase = Phase.PREPARING;
-      phaseMs = host.nowMs();
+      phaseMs = shard.nowMs();
       joinsOverdue = false;
       members.assign(List.of()); // If their round was not stored, nobody is charged for them.
       assigned = false;
@@ -255,20 +255,20 @@ final class ClassicGroup implements LiveGroup {
   }
 
   private void remove(ClassicMember member) {
-    drop(member, KafkaHost.unknownMember());
+    drop(member, LiveGroup.unknownMember());
     prepare();
   }
 
   @Override
   public long advance() {
-    GroupImage image = host.image(name);
+    GroupImage image = shard.image(name);
     if (image != null && !image.members().isEmpty() && !image.state().getKafka().getClassic()) {
-      abandon(KafkaHost.otherProtocol(name)); // Others were first.
+      abandon(LiveGroup.otherProtocol(name)); // Others were first.
       return Long.MAX_VALUE;
     }
-    long now = host.nowMs();
+    long now = shard.nowMs();
     boolean late = phase != Phase.STABLE && now >= phaseMs + members.rebalanceTimeoutMs();
-    Map<String, MemberState> stored = host.members(name);
+    Map<String, MemberState> stored = shard.members(name);
     List<ClassicMember> gone = new ArrayList<>();
     for (ClassicMember one : members.all()) {
       if (one.expiresMs() <= now || (late && isAwaited(one))) {
@@ -335,7 +335,8 @@ final class ClassicGroup implements LiveGroup {
     KafkaGroup group = round.build();
     long owner = Objects.requireNonNull(members.byId.get(group.getLeaderId())).row.getOwner();
     writes.await(
-        host.propose(name, owner, members.round(group, host.metadata().get()))
+        shard
+            .propose(name, owner, members.round(group, shard.metadata()))
             .whenComplete(
                 (done, fault) -> {
                   if (phase != Phase.PREPARING && round.getGeneration() == group.getGeneration()) {
@@ -349,13 +350,13 @@ final class ClassicGroup implements LiveGroup {
       phase = Phase.STABLE;
       for (ClassicMember one : included) {
         one.release();
-        one.row = host.members(name).getOrDefault(one.id(), one.row);
+        one.row = shard.members(name).getOrDefault(one.id(), one.row);
         one.answer(
             one.joining != null ? members.joined(one, round.build()) : one.synced(round.build()));
       }
       return;
     }
-    FlotillaException why = GroupCoordinators.rejection(fault);
+    FlotillaException why = GroupShard.rejection(fault);
     boolean large = why.reason() == ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
     for (ClassicMember one : included) {
       one.refuse(large ? KafkaRefusal.MESSAGE_TOO_LARGE.because("" + why.getMessage()) : why);
@@ -365,7 +366,7 @@ final class ClassicGroup implements LiveGroup {
 
   @Override
   public boolean isUnused() {
-    GroupImage image = host.image(name);
+    GroupImage image = shard.image(name);
     boolean removing =
         image != null && image.state().getKafka().getClassic() && !image.members().isEmpty();
     return members.byId.isEmpty() && writes.isIdle() && !removing;

@@ -29,7 +29,7 @@ final class ClassicMember {
 
   private static final int ITEM_BYTES = 64;
 
-  private final KafkaHost host;
+  private final GroupShard shard;
   private final Set<String> protocolNames;
   private long chargedBytes;
   private long expiresMs;
@@ -44,15 +44,14 @@ final class ClassicMember {
   @Nullable CompletableFuture<KafkaCallResponse> syncing;
 
   /** Its session begins with time to find this node. */
-  ClassicMember(KafkaHost host, MemberState row) {
-    this.host = host;
+  ClassicMember(GroupShard shard, MemberState row) {
+    this.shard = shard;
     this.row = row;
     this.protocolNames =
         row.getKafka().getProtocolsList().stream()
             .map(KafkaProtocol::getName)
             .collect(ImmutableSet.toImmutableSet());
-    this.expiresMs =
-        host.nowMs() + row.getSessionTimeoutMs() + GrpcCoordinator.FAIL_OVER.toMillis();
+    this.expiresMs = shard.nowMs() + row.getSessionTimeoutMs() + GroupShard.FAIL_OVER.toMillis();
   }
 
   /**
@@ -60,7 +59,7 @@ final class ClassicMember {
    * @param before the member that it replaces
    */
   static ClassicMember joining(
-      KafkaHost host,
+      GroupShard shard,
       KafkaCallRequest request,
       @Nullable String newId,
       @Nullable ClassicMember before) {
@@ -69,11 +68,11 @@ final class ClassicMember {
             .setMemberId(newId == null ? request.getMemberId() : newId)
             .setInstanceId(request.getInstanceId())
             .setOwner(request.getOwner())
-            .setJoinedUnixMs(host.time().unixMs());
+            .setJoinedUnixMs(shard.context.time().unixMs());
     if (newId == null && before != null) {
       row.setInstanceId(before.row.getInstanceId()).setJoinedUnixMs(before.row.getJoinedUnixMs());
     }
-    return new ClassicMember(host, row.build());
+    return new ClassicMember(shard, row.build());
   }
 
   /** Takes the assignment of the member that it replaces. */
@@ -114,20 +113,20 @@ final class ClassicMember {
 
   /** Charges its user until it is stored. A join outlasts the connection that brought it. */
   void charge() {
-    if (!host.joining().tryAcquire(Owners.name(row.getOwner()), bytes())) {
+    if (!shard.joining.tryAcquire(Owners.name(row.getOwner()), bytes())) {
       throw FlotillaException.throttled("too many members are joining", Duration.ofSeconds(1));
     }
     chargedBytes = bytes();
   }
 
   void release() {
-    host.joining().release(Owners.name(row.getOwner()), chargedBytes);
+    shard.joining.release(Owners.name(row.getOwner()), chargedBytes);
     chargedBytes = 0;
   }
 
   void heardAt(int nodeId) {
     node = nodeId;
-    expiresMs = host.nowMs() + row.getSessionTimeoutMs();
+    expiresMs = shard.nowMs() + row.getSessionTimeoutMs();
   }
 
   /** A member sends no heartbeats while it waits for an answer. */
@@ -138,7 +137,7 @@ final class ClassicMember {
   LiveGroup.Presence presence() {
     return expiresMs() == Long.MAX_VALUE
         ? new LiveGroup.Presence(node, 0)
-        : LiveGroup.Presence.of(node, expiresMs - host.nowMs(), row.getSessionTimeoutMs());
+        : LiveGroup.Presence.of(node, expiresMs - shard.nowMs(), row.getSessionTimeoutMs());
   }
 
   /** Answers the waiting request, if there is one. */
@@ -168,7 +167,7 @@ final class ClassicMember {
     MemberState.Builder next = row.toBuilder().clearOwned().clearTarget();
     next.getKafkaBuilder().setAssignment(assignment.getAssignment());
     for (KafkaPartitions some : assignment.getTopicsList()) {
-      TopicInfo topic = host.metadata().get().topic(some.getTopic());
+      TopicInfo topic = shard.metadata().topic(some.getTopic());
       for (int partition : some.getPartitionsList()) {
         if (topic != null
             && partition >= 0

@@ -65,7 +65,7 @@ final class ClassicMembers {
     ClassicMember member =
         request.getInstanceId().isEmpty() ? byId.get(request.getMemberId()) : ofInstance(request);
     if (member == null || !Owners.mayUse(request.getOwner(), member.row.getOwner())) {
-      throw KafkaHost.unknownMember();
+      throw LiveGroup.unknownMember();
     }
     if (!member.id().equals(request.getMemberId())) {
       throw fenced();

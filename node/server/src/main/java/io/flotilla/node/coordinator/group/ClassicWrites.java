@@ -21,7 +21,7 @@ final class ClassicWrites {
   private static final Logger LOG = LoggerFactory.getLogger(ClassicWrites.class);
 
   private final String group;
-  private final KafkaHost host;
+  private final GroupShard shard;
   private final Runnable wake;
 
   /** The answers to members that left, by id. They wait for the removal. */
@@ -32,9 +32,9 @@ final class ClassicWrites {
   /** No removal is proposed before this time. */
   long retryMs = Long.MIN_VALUE;
 
-  ClassicWrites(String group, KafkaHost host, Runnable wake) {
+  ClassicWrites(String group, GroupShard shard, Runnable wake) {
     this.group = group;
-    this.host = host;
+    this.shard = shard;
     this.wake = wake;
   }
 
@@ -45,22 +45,22 @@ final class ClassicWrites {
 
   /** Removes the stored members that are not among these. */
   void retain(Set<String> memberIds) {
-    Map<String, MemberState> gone = new HashMap<>(host.members(group));
+    Map<String, MemberState> gone = new HashMap<>(shard.members(group));
     gone.keySet().removeAll(memberIds);
     for (String id : List.copyOf(leaving.keySet())) {
       if (!gone.containsKey(id)) {
         Objects.requireNonNull(leaving.remove(id)).complete(KafkaCallResponse.getDefaultInstance());
       }
     }
-    if (!gone.isEmpty() && host.nowMs() >= retryMs) {
-      var removals = gone.values().stream().map(row -> host.remove(group, row, reason(row)));
+    if (!gone.isEmpty() && shard.nowMs() >= retryMs) {
+      var removals = gone.values().stream().map(row -> shard.remove(group, row, reason(row)));
       await(CompletableFuture.allOf(removals.toArray(CompletableFuture<?>[]::new)));
     }
   }
 
   /** Whether no other members are stored, or about to be. */
   boolean hasOnly(Set<String> memberIds) {
-    return !inFlight && memberIds.containsAll(host.members(group).keySet());
+    return !inFlight && memberIds.containsAll(shard.members(group).keySet());
   }
 
   private RemovalReason reason(MemberState row) {
@@ -79,8 +79,8 @@ final class ClassicWrites {
                 LOG.warn(
                     "could not store members consumerGroup={}: {}",
                     group,
-                    GroupCoordinators.rejection(fault).getMessage());
-                retryMs = host.nowMs() + KafkaHost.RETRY_MS;
+                    GroupShard.rejection(fault).getMessage());
+                retryMs = shard.nowMs() + GroupShard.RETRY_MS;
               }
               wake.run();
             });

@@ -33,12 +33,12 @@ final class ConsumerJoins {
   private static final Duration WARN_EVERY = Duration.ofMinutes(1);
 
   private final String name;
-  private final KafkaHost host;
+  private final GroupShard shard;
   private long nextWarningMs = Long.MIN_VALUE;
 
-  ConsumerJoins(String name, KafkaHost host) {
+  ConsumerJoins(String name, GroupShard shard) {
     this.name = name;
-    this.host = host;
+    this.shard = shard;
   }
 
   CompletableFuture<?> join(KafkaCallRequest request) {
@@ -64,7 +64,7 @@ final class ConsumerJoins {
     return propose(wanted)
         .exceptionally(
             fault -> {
-              FlotillaException why = GroupCoordinators.rejection(fault);
+              FlotillaException why = GroupShard.rejection(fault);
               if (why.reason() != ErrorReason.ERROR_REASON_GROUP_LIMIT) {
                 throw why;
               }
@@ -113,9 +113,8 @@ final class ConsumerJoins {
   }
 
   private CompletableFuture<ConsumerGroupOutcome> propose(JoinMember.Builder join) {
-    join.addAllKnownTopics(
-        Subscriptions.named(host.metadata().get(), join.getTopicsList().stream()));
-    return host.propose(name, join.getOwner(), ConsumerGroupCommand.newBuilder().setJoin(join));
+    join.addAllKnownTopics(Subscriptions.named(shard.metadata(), join.getTopicsList().stream()));
+    return shard.propose(name, join.getOwner(), ConsumerGroupCommand.newBuilder().setJoin(join));
   }
 
   private static List<String> without(List<String> topics, Set<String> leftOut) {
@@ -125,7 +124,7 @@ final class ConsumerJoins {
   /** The matches that are new to the group, and for which it has no capacity. */
   private Set<String> leftOut(MemberState row, KafkaCallRequest request) {
     KafkaConsumerHeartbeat beat = request.getConsumerHeartbeat();
-    GroupImage group = host.image(name);
+    GroupImage group = shard.image(name);
     if (group == null
         || beat.getRegex().isEmpty()
         || beat.getTopicsList().equals(row.getTopicsList())) {
@@ -142,7 +141,7 @@ final class ConsumerJoins {
     known.addAll(row.getTopicsList());
     beat.getTopicsList().stream().filter(known::contains).forEach(read::add);
 
-    MetadataImage image = host.metadata().get();
+    MetadataImage image = shard.metadata();
     long partitions = read.stream().mapToLong(topic -> partitions(image, topic)).sum();
     Set<String> leftOut = new HashSet<>();
     for (String topic : without(beat.getTopicsList(), known)) {
@@ -156,7 +155,7 @@ final class ConsumerJoins {
     }
     if (!leftOut.isEmpty()) {
       warn(
-          "no capacity for %d of them, such as %s; a group reads at most %d topics and %d partitions"
+          "%d of them do not fit, such as %s; a group reads at most %d topics and %d partitions"
               .formatted(
                   leftOut.size(),
                   leftOut.iterator().next(),
@@ -176,8 +175,8 @@ final class ConsumerJoins {
   }
 
   private void warn(String why) {
-    if (host.nowMs() >= nextWarningMs) {
-      nextWarningMs = host.nowMs() + WARN_EVERY.toMillis();
+    if (shard.nowMs() >= nextWarningMs) {
+      nextWarningMs = shard.nowMs() + WARN_EVERY.toMillis();
       LOG.warn("subscribed topics are left out consumerGroup={}: {}", name, why);
     }
   }

@@ -63,21 +63,21 @@ final class ConsumerProtocolGroup implements LiveGroup {
   }
 
   private final String name;
-  private final KafkaHost host;
+  private final GroupShard shard;
   private final Runnable wake;
   private final ConsumerJoins joins;
   private final Map<String, Heard> sessions = new HashMap<>(); // by member id
   private int joining;
 
-  ConsumerProtocolGroup(String name, KafkaHost host, Runnable wake) {
+  ConsumerProtocolGroup(String name, GroupShard shard, Runnable wake) {
     this.name = name;
-    this.host = host;
+    this.shard = shard;
     this.wake = wake;
-    this.joins = new ConsumerJoins(name, host);
+    this.joins = new ConsumerJoins(name, shard);
   }
 
   private Map<String, MemberState> members() {
-    GroupImage image = host.image(name);
+    GroupImage image = shard.image(name);
     boolean ours =
         image != null && image.state().hasKafka() && !image.state().getKafka().getClassic();
     return image != null && ours ? image.members() : Map.of();
@@ -87,8 +87,7 @@ final class ConsumerProtocolGroup implements LiveGroup {
   private Heard session(MemberState row) {
     Heard heard = sessions.get(row.getMemberId());
     if (heard == null || heard.firstEpoch != row.getKafka().getFirstEpoch()) {
-      heard =
-          new Heard(row, host.nowMs() + SESSION_TIMEOUT_MS + GrpcCoordinator.FAIL_OVER.toMillis());
+      heard = new Heard(row, shard.nowMs() + SESSION_TIMEOUT_MS + GroupShard.FAIL_OVER.toMillis());
       for (PartitionId id : owned(row)) {
         heard.told.put(id, heard.firstEpoch);
       }
@@ -101,7 +100,7 @@ final class ConsumerProtocolGroup implements LiveGroup {
   MemberState sender(KafkaCallRequest request) {
     MemberState row = members().get(request.getMemberId());
     if (row == null || !Owners.mayUse(request.getOwner(), row.getOwner())) {
-      throw KafkaHost.unknownMember();
+      throw LiveGroup.unknownMember();
     }
     return row;
   }
@@ -132,13 +131,13 @@ final class ConsumerProtocolGroup implements LiveGroup {
   }
 
   private int epoch() {
-    GroupImage image = host.image(name);
+    GroupImage image = shard.image(name);
     return image == null ? 0 : image.state().getKafka().getGeneration();
   }
 
   private Heard extend(MemberState row, KafkaCallRequest request) {
     Heard heard = session(row);
-    heard.expiresMs = host.nowMs() + SESSION_TIMEOUT_MS;
+    heard.expiresMs = shard.nowMs() + SESSION_TIMEOUT_MS;
     heard.node = request.getNodeId();
     return heard;
   }
@@ -165,7 +164,7 @@ final class ConsumerProtocolGroup implements LiveGroup {
       extend(row, request).node = 0;
       left = joins.pause(row);
     } else {
-      left = host.remove(name, row, RemovalReason.REMOVAL_REASON_LEFT);
+      left = shard.remove(name, row, RemovalReason.REMOVAL_REASON_LEFT);
     }
     KafkaCallResponse.Builder response =
         KafkaCallResponse.newBuilder().setMemberId(row.getMemberId());
@@ -187,7 +186,7 @@ final class ConsumerProtocolGroup implements LiveGroup {
     }
     return release.getPartitionsCount() == 0
         ? CompletableFuture.completedFuture(null)
-        : host.propose(name, row.getOwner(), command);
+        : shard.propose(name, row.getOwner(), command);
   }
 
   private KafkaCallResponse reply(KafkaCallRequest request) {
@@ -201,10 +200,10 @@ final class ConsumerProtocolGroup implements LiveGroup {
     if (assigned.size() == owned.size()) {
       heard.releaseByMs = Long.MAX_VALUE;
     } else if (heard.releaseByMs == Long.MAX_VALUE) {
-      heard.releaseByMs = host.nowMs() + row.getKafka().getRebalanceTimeoutMs();
+      heard.releaseByMs = shard.nowMs() + row.getKafka().getRebalanceTimeoutMs();
       wake.run();
     }
-    GroupImage image = host.image(name);
+    GroupImage image = shard.image(name);
     KafkaCallResponse.Builder response =
         KafkaCallResponse.newBuilder()
             .setMemberId(row.getMemberId())
@@ -282,7 +281,7 @@ final class ConsumerProtocolGroup implements LiveGroup {
         heard.releaseByMs = Long.MAX_VALUE;
       }
       long due = Math.min(heard.expiresMs, heard.releaseByMs);
-      if (due > host.nowMs()) {
+      if (due > shard.nowMs()) {
         next = Math.min(next, due);
       } else if (!heard.removing) {
         expire(row, heard);
@@ -295,7 +294,8 @@ final class ConsumerProtocolGroup implements LiveGroup {
     LOG.info("member expires consumerGroup={} member={}", name, row.getMemberId());
     heard.removing = true;
     var unused =
-        host.remove(name, row, RemovalReason.REMOVAL_REASON_EXPIRED)
+        shard
+            .remove(name, row, RemovalReason.REMOVAL_REASON_EXPIRED)
             .whenComplete(
                 (done, fault) -> {
                   if (fault != null) {
@@ -305,7 +305,7 @@ final class ConsumerProtocolGroup implements LiveGroup {
                         fault.toString());
                     heard.removing = false;
                     heard.releaseByMs = Long.MAX_VALUE;
-                    heard.expiresMs = host.nowMs() + KafkaHost.RETRY_MS;
+                    heard.expiresMs = shard.nowMs() + GroupShard.RETRY_MS;
                   }
                   wake.run();
                 });
@@ -337,6 +337,6 @@ final class ConsumerProtocolGroup implements LiveGroup {
     Heard heard = sessions.get(memberId);
     return heard == null
         ? Presence.NONE
-        : Presence.of(heard.node, heard.expiresMs - host.nowMs(), SESSION_TIMEOUT_MS);
+        : Presence.of(heard.node, heard.expiresMs - shard.nowMs(), SESSION_TIMEOUT_MS);
   }
 }

@@ -7,11 +7,9 @@ import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.MemberState;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Converts consumer groups to the messages that describe them to other nodes. Stateless; runs on
@@ -21,22 +19,18 @@ final class GroupSnapshots {
 
   private GroupSnapshots() {}
 
-  /**
-   * @param kafka by name, the groups whose members are Kafka clients
-   */
-  static List<GroupSnapshot> of(
-      GrpcCoordinator coordinator, Map<String, LiveGroup> kafka, ReadGroupsRequest request) {
+  static List<GroupSnapshot> of(GroupShard shard, ReadGroupsRequest request) {
     Stream<String> wanted =
         request.getNamesCount() > 0
             ? request.getNamesList().stream().distinct()
-            : coordinator.groups().keySet().stream()
+            : shard.images().keySet().stream()
                 .filter(name -> name.startsWith(request.getPrefix()))
                 .filter(name -> name.compareTo(request.getAfter()) > 0);
     Stream<String> sorted = wanted.sorted();
     return (request.getNamesCount() > 0 ? sorted : sorted.limit(request.getLimit()))
-        .map(coordinator.groups()::get)
+        .map(shard.images()::get)
         .filter(Objects::nonNull)
-        .map(image -> snapshot(coordinator, kafka.get(image.state().getName()), image, request))
+        .map(image -> snapshot(shard, image, request))
         .toList();
   }
 
@@ -59,10 +53,8 @@ final class GroupSnapshots {
   }
 
   private static GroupSnapshot snapshot(
-      GrpcCoordinator coordinator,
-      @Nullable LiveGroup live,
-      GroupImage stored,
-      ReadGroupsRequest request) {
+      GroupShard shard, GroupImage stored, ReadGroupsRequest request) {
+    LiveGroup live = shard.kafka.groups().get(stored.state().getName());
     GroupImage image = live == null ? stored : live.describe(stored);
     ConsumerGroupState state = request.getBrief() ? brief(image.state()) : image.state();
     GroupSnapshot.Builder snapshot =
@@ -82,10 +74,7 @@ final class GroupSnapshots {
       for (MemberState member : image.members().values()) {
         snapshot.addMembers(member.toByteString());
         String id = member.getMemberId();
-        LiveGroup.Presence seen =
-            live == null
-                ? new LiveGroup.Presence(coordinator.nodeOf(id), coordinator.expiresInMs(id))
-                : live.presence(id);
+        LiveGroup.Presence seen = live == null ? shard.grpc.presence(id) : live.presence(id);
         snapshot.addNodes(seen.node());
         if (seen.node() == 0) {
           snapshot.putExpiresInMs(id, seen.expiresInMs());

@@ -4,7 +4,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.coordinator.Timers;
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.core.group.WorkGroups;
-import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.SessionJoin;
@@ -17,80 +16,47 @@ import io.flotilla.proto.state.v1.PartitionRef;
 import io.flotilla.proto.state.v1.ReleaseOwned;
 import io.flotilla.proto.state.v1.RemovalReason;
 import io.flotilla.proto.state.v1.RemoveMember;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.retry.Backoff;
 import io.flotilla.retry.ErrorClass;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A group coordinator. While this node leads its partition, it has a session for each connected
- * member. When a member's stream ends, a timer starts ({@link Timers}). When that fires, the
- * coordinator proposes to remove the member, and {@code ConsumerGroupMachine} assigns its
- * partitions to others. After a change of leader, members have {@link #FAIL_OVER} more time to
- * reconnect. Confined to flotilla-coordinator.
+ * The part of a coordinator that serves gRPC clients. On the leader it has a session for each
+ * connected member. When a member's stream ends, a timer starts. When that fires, the coordinator
+ * proposes to remove the member, and {@code ConsumerGroupMachine} assigns its partitions to others.
+ * After a change of leader, members have {@link GroupShard#FAIL_OVER} more time to reconnect.
+ * Confined to flotilla-coordinator.
  */
 final class GrpcCoordinator {
 
   private static final Logger LOG = LoggerFactory.getLogger(GrpcCoordinator.class);
 
-  /** Added to a member's session timeout, so it can find a new leader. */
-  static final Duration FAIL_OVER = Duration.ofSeconds(3);
-
   private static final Backoff PAUSE = new Backoff(250, 1_000);
 
-  final Subscriptions subscriptions = new Subscriptions();
-  private final int number;
-  private final Supplier<Map<String, GroupImage>> groups;
-  private final Function<ConsumerGroupCommand, CompletableFuture<ConsumerGroupOutcome>> log;
-  private final Supplier<MetadataImage> metadata;
+  private final GroupShard shard;
   private final Map<String, Session> sessions = new HashMap<>(); // by member id
-  private final Timers expiries;
-  private final TopicUpdates updates;
+  private final Timers expiries; // by member id
   private int failedRemovals; // in a row
-  private volatile boolean leads; // read by any thread
 
-  GrpcCoordinator(
-      int number,
-      Supplier<Map<String, GroupImage>> groups,
-      Function<ConsumerGroupCommand, CompletableFuture<ConsumerGroupOutcome>> log,
-      Supplier<MetadataImage> metadata,
-      Timers.Timer timer) {
-    this.number = number;
-    this.groups = groups;
-    this.log = log;
-    this.metadata = metadata;
-    this.updates = new TopicUpdates(number, subscriptions, log);
-    this.expiries = new Timers(timer);
+  GrpcCoordinator(GroupShard shard) {
+    this.shard = shard;
+    this.expiries = shard.context.newTimers();
   }
 
-  boolean leads() {
-    return leads;
-  }
-
-  Map<String, GroupImage> groups() {
-    return groups.get();
-  }
-
-  /** The node that serves a member; 0 = its stream is broken. */
-  int nodeOf(String memberId) {
+  /** The node that serves a member, or the time until its removal if its stream is broken. */
+  LiveGroup.Presence presence(String memberId) {
     Session session = sessions.get(memberId);
-    return session == null ? 0 : session.node();
-  }
-
-  /** The time until a member with a broken stream is removed. */
-  long expiresInMs(String memberId) {
-    return expiries.leftMs(memberId);
+    return new LiveGroup.Presence(session == null ? 0 : session.node(), expiries.leftMs(memberId));
   }
 
   /** Whether a member's session timeout is running. Any thread may ask this. */
@@ -98,54 +64,30 @@ final class GrpcCoordinator {
     return !expiries.isEmpty();
   }
 
-  /** On becoming leader: gives members without a session time to reconnect. */
+  /** On becoming leader: gives the members time to reconnect. */
   void lead() {
-    if (leads) {
-      return;
-    }
-    leads = true;
-    for (GroupImage image : groups().values()) {
+    for (GroupImage image : shard.images().values()) {
       for (MemberState member : image.members().values()) {
-        if (!member.hasKafka() && !sessions.containsKey(member.getMemberId())) {
-          expireAfter(image, member, member.getSessionTimeoutMs() + FAIL_OVER.toMillis());
+        if (!member.hasKafka()) {
+          long timeoutMs = member.getSessionTimeoutMs() + GroupShard.FAIL_OVER.toMillis();
+          expireAfter(timeoutMs, image.state().getName(), member.getMemberId());
         }
       }
     }
-    int count = groups().size();
-    LOG.info("became the leader of coordinator={} consumerGroups={}", number, count);
-    refreshTopics();
   }
 
   /** On losing leadership: redirects the members. */
   void follow() {
-    if (!leads) {
-      return;
-    }
-    leads = false;
-    FlotillaException why = notLeader(number);
+    FlotillaException why = shard.context.notLeader();
     List.copyOf(sessions.values()).forEach(session -> session.end(why));
     sessions.clear();
-    expiries.cancelAll();
-    updates.clear();
-  }
-
-  static FlotillaException notLeader(int number) {
-    return FlotillaException.notLeader("this node does not lead coordinator " + number, null);
-  }
-
-  /** Rejects the commands by which clients create groups, or make them larger, on a standby. */
-  static void requireAllowed(ConsumerGroupCommand command, MetadataImage image) {
-    if (command.hasJoin() || command.hasOpen() || command.hasNoteTopics()) {
-      image.requireNoStandby();
-    }
   }
 
   /** Opens a member's session. */
-  Session open(SessionJoin join, MemberLink link) {
-    Session session = new Session(join.getGroup(), join.getNodeId(), link);
+  void open(Session session, SessionJoin join) {
     try {
-      if (!leads) {
-        throw notLeader(number);
+      if (!shard.context.leads()) {
+        throw shard.context.notLeader();
       }
       enter(session, JoinMember.parseFrom(join.getMember()), join.getFresh());
     } catch (InvalidProtocolBufferException e) {
@@ -153,11 +95,10 @@ final class GrpcCoordinator {
     } catch (FlotillaException e) {
       session.end(e);
     }
-    return session;
   }
 
   private void enter(Session session, JoinMember wanted, boolean fresh) {
-    GroupImage image = groups().get(session.group());
+    GroupImage image = shard.image(session.group());
     MemberState known = image == null ? null : image.resumedBy(wanted);
     if (image != null
         && known != null
@@ -185,25 +126,23 @@ final class GrpcCoordinator {
         wanted.toBuilder()
             .setMemberId(memberId)
             .clearKnownTopics()
-            .addAllKnownTopics(subscriptions.topics(metadata.get(), wanted.getTopicsList()))
+            .addAllKnownTopics(shard.subscriptions.topics(shard.metadata(), wanted.getTopicsList()))
             .build();
     var unused =
-        log.apply(command(session.group(), join.getOwner()).setJoin(join).build())
+        shard
+            .propose(command(session.group(), join.getOwner()).setJoin(join).build())
             .whenComplete((outcome, fault) -> entered(session, join, resumed, fault));
   }
 
   private void entered(
       Session session, JoinMember join, boolean resumed, @Nullable Throwable fault) {
     if (fault != null) {
-      GroupImage image = groups().get(session.group());
-      session.end(
-          InstanceFencing.ofJoin(
-              GroupCoordinators.rejection(fault), join, image, sessions.keySet()));
+      session.end(joinError(GroupShard.rejection(fault), session.group(), join));
       return;
     }
     MemberState member = member(session.group(), join.getMemberId());
-    if (!leads || member == null) {
-      session.end(notLeader(number));
+    if (!shard.context.leads() || member == null) {
+      session.end(shard.context.notLeader());
     } else if (session.over()) {
       gone(session, member); // Ended while joining.
     } else {
@@ -220,9 +159,9 @@ final class GrpcCoordinator {
     if (before != null) {
       before.end(FlotillaException.fenced("the member is served by another stream now"));
     }
-    GroupImage image = groups().get(session.group());
+    GroupImage image = shard.image(session.group());
     if (image == null) {
-      session.end(notLeader(number));
+      session.end(shard.context.notLeader());
       return;
     }
     session.joined(
@@ -234,11 +173,14 @@ final class GrpcCoordinator {
             .setSessionTimeoutMs(member.getSessionTimeoutMs())
             .build(),
         member);
-    session.assign(Assignments.of(image, member));
+    session.assign(image, member);
   }
 
   /** Releases partitions. After a passing error the member's node reconnects, and asks again. */
   void release(Session session, List<Long> partitionIds) {
+    if (session.over()) {
+      return;
+    }
     ReleaseOwned.Builder release = ReleaseOwned.newBuilder().setMemberId(session.memberId());
     for (long id : partitionIds) {
       PartitionId partition = PartitionId.of(id);
@@ -248,12 +190,13 @@ final class GrpcCoordinator {
               .setPartition(partition.partition()));
     }
     var unused =
-        log.apply(command(session.group(), session.owner()).setRelease(release).build())
+        shard
+            .propose(command(session.group(), session.owner()).setRelease(release).build())
             .whenComplete((outcome, fault) -> released(session, fault));
   }
 
   private void released(Session session, @Nullable Throwable fault) {
-    FlotillaException why = fault == null ? null : GroupCoordinators.rejection(fault);
+    FlotillaException why = fault == null ? null : GroupShard.rejection(fault);
     // Other errors mean that the member is no longer in its group.
     if (why != null && ErrorClass.isTransient(why.reason())) {
       session.end(why);
@@ -266,7 +209,7 @@ final class GrpcCoordinator {
     if (session.over() || session.leaves()) {
       return;
     }
-    session.leave();
+    session.markLeaving();
     if (sessions.get(session.memberId()) == session) { // otherwise still joining
       remove(session);
     }
@@ -278,7 +221,7 @@ final class GrpcCoordinator {
             .whenComplete(
                 (outcome, fault) -> {
                   if (fault != null && sessions.remove(leaving.memberId(), leaving)) {
-                    leaving.end(GroupCoordinators.rejection(fault)); // The node retries.
+                    leaving.end(GroupShard.rejection(fault)); // The node retries.
                   }
                 });
   }
@@ -295,28 +238,26 @@ final class GrpcCoordinator {
   private void detach(Session session) {
     if (sessions.remove(session.memberId(), session)) {
       MemberState member = member(session.group(), session.memberId());
-      if (leads && member != null) {
+      if (member != null) {
         gone(session, member);
       }
     }
   }
 
   private void gone(Session session, MemberState member) {
-    GroupImage image = groups().get(session.group());
     if (session.leaves()) {
       var unused = remove(session.group(), member.getMemberId(), RemovalReason.REMOVAL_REASON_LEFT);
-    } else if (image != null) {
-      expireAfter(image, member, member.getSessionTimeoutMs());
+    } else {
+      expireAfter(member.getSessionTimeoutMs(), session.group(), member.getMemberId());
     }
   }
 
-  private void expireAfter(GroupImage image, MemberState member, long ms) {
-    String name = image.state().getName();
-    expiries.after(ms, member.getMemberId(), () -> expire(name, member.getMemberId()));
+  private void expireAfter(long ms, String name, String memberId) {
+    expiries.after(ms, memberId, () -> expire(name, memberId));
   }
 
   private void expire(String name, String memberId) {
-    if (leads && !sessions.containsKey(memberId)) {
+    if (!sessions.containsKey(memberId)) {
       LOG.info("member expires consumerGroup={} member={}", name, memberId);
       var unused = remove(name, memberId, RemovalReason.REMOVAL_REASON_EXPIRED);
     }
@@ -327,24 +268,20 @@ final class GrpcCoordinator {
       String name, String memberId, RemovalReason reason) {
     RemoveMember remove = RemoveMember.newBuilder().setMemberId(memberId).setReason(reason).build();
     MemberState row = member(name, memberId);
-    return log.apply(command(name, row == null ? 0 : row.getOwner()).setRemove(remove).build())
+    return shard
+        .propose(command(name, row == null ? 0 : row.getOwner()).setRemove(remove).build())
         .whenComplete(
             (outcome, fault) -> {
-              GroupImage image = groups().get(name);
-              MemberState member = member(name, memberId);
               failedRemovals = fault == null ? 0 : failedRemovals + 1;
-              if (fault != null && leads && image != null && member != null) {
+              if (fault != null && shard.context.leads() && member(name, memberId) != null) {
                 LOG.info("could not remove member={}; retrying: {}", memberId, fault.toString());
-                expireAfter(image, member, PAUSE.afterMs(failedRemovals));
+                expireAfter(PAUSE.afterMs(failedRemovals), name, memberId);
               }
             });
   }
 
   /** Notifies the members whose assignment has changed. */
   void changed(Collection<String> names) {
-    if (!leads) {
-      return;
-    }
     for (Session session : List.copyOf(sessions.values())) {
       if (names.contains(session.group())) {
         notifyMember(session);
@@ -353,10 +290,10 @@ final class GrpcCoordinator {
   }
 
   private void notifyMember(Session session) {
-    GroupImage image = groups().get(session.group());
+    GroupImage image = shard.image(session.group());
     MemberState member = member(session.group(), session.memberId());
     if (image != null && member != null) {
-      session.assign(Assignments.of(image, member));
+      session.assign(image, member);
       return;
     }
     sessions.remove(session.memberId(), session);
@@ -364,44 +301,39 @@ final class GrpcCoordinator {
     session.end(
         successor == null
             ? FlotillaException.fenced("the member was removed from the group")
-            : InstanceFencing.replacedBy(successor));
-  }
-
-  /** Applies topic changes to the consumer groups. */
-  void refreshTopics() {
-    if (leads) {
-      updates.propose(metadata.get(), groups().values());
-    }
-  }
-
-  /** Expires consumer groups, and topics in them, that have long been unused. */
-  void forgetUnused(long unusedSinceMs) {
-    if (!leads) {
-      return;
-    }
-    for (GroupImage image : groups().values()) {
-      String name = image.state().getName();
-      ConsumerGroupCommand forget = GroupExpiryRules.command(image.state(), unusedSinceMs);
-      if (forget != null) {
-        LOG.info("removing expired state consumerGroup={} what={}", name, forget.getCommandCase());
-        var unused =
-            log.apply(forget.toBuilder().setOwner(image.state().getOwner()).build())
-                .whenComplete(
-                    (outcome, fault) -> {
-                      if (fault != null) {
-                        LOG.info("could not expire consumerGroup={}: {}", name, fault.toString());
-                      }
-                    });
-      }
-    }
+            : replacedBy(successor));
   }
 
   private @Nullable MemberState member(String name, String memberId) {
-    GroupImage image = groups().get(name);
-    return image == null ? null : image.members().get(memberId);
+    return shard.members(name).get(memberId);
   }
 
   private static ConsumerGroupCommand.Builder command(String name, long owner) {
     return ConsumerGroupCommand.newBuilder().setGroup(name).setOwner(owner);
+  }
+
+  /** The error for a connected member that was replaced. */
+  private static FlotillaException replacedBy(MemberState successor) {
+    return new FlotillaException(
+        ErrorReason.ERROR_REASON_INSTANCE_FENCED,
+        "member %s at %s joined with the same instance id \"%s\""
+            .formatted(successor.getMemberId(), successor.getHost(), successor.getInstanceId()));
+  }
+
+  /**
+   * The error for a rejected join. It is permanent only if the holder of the instance id is
+   * connected. Otherwise the holder may come from a restored disk, or from a delayed join.
+   */
+  private FlotillaException joinError(FlotillaException why, String group, JoinMember join) {
+    if (why.reason() != ErrorReason.ERROR_REASON_INSTANCE_FENCED) {
+      return why;
+    }
+    GroupImage image = shard.image(group);
+    MemberState holder =
+        image == null ? null : image.memberByInstance(join.getInstanceId(), join.getOwner());
+    return holder != null && sessions.containsKey(holder.getMemberId())
+        ? why
+        : FlotillaException.fenced(
+            why.getMessage() + ", but is not connected; join again until its session has expired");
   }
 }

@@ -42,7 +42,7 @@ final class KafkaCoordinator {
   /** Commits without members keep their group from expiring, with one command in this time. */
   private static final Duration NOTE_EVERY_MAX = Duration.ofHours(1);
 
-  private final KafkaHost host;
+  private final GroupShard shard;
   private final Timers timers; // by group
   private final long noteEveryMs;
   private final Map<String, LiveGroup> groups = new HashMap<>();
@@ -53,11 +53,9 @@ final class KafkaCoordinator {
   /** Orders the commits of this leadership, so that a late one does not undo a newer one. */
   private final CommitOrder.Builder order = CommitOrder.newBuilder();
 
-  private boolean leads;
-
-  KafkaCoordinator(KafkaHost host, Timers.Timer timer, Duration retention) {
-    this.host = host;
-    this.timers = new Timers(timer);
+  KafkaCoordinator(GroupShard shard, Duration retention) {
+    this.shard = shard;
+    this.timers = shard.context.newTimers();
     this.noteEveryMs = Math.min(NOTE_EVERY_MAX.toMillis(), retention.toMillis() / 10);
   }
 
@@ -66,38 +64,30 @@ final class KafkaCoordinator {
   }
 
   void lead() {
-    if (!leads) {
-      leads = true;
-      order.setCommitterId(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE));
-      host.images().keySet().forEach(this::settle);
-    }
+    order.setCommitterId(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE));
+    shard.images().keySet().forEach(this::settle);
   }
 
   void follow() {
-    leads = false;
-    timers.cancelAll();
-    groups.values().forEach(group -> group.abandon(GrpcCoordinator.notLeader(host.number())));
+    groups.values().forEach(group -> group.abandon(shard.context.notLeader()));
     groups.clear();
   }
 
   /** Lets a group catch up with its stored state and the clock, and sets its timer. */
   void settle(String name) {
-    if (!leads) {
-      return;
-    }
     timers.cancel(name);
     LiveGroup group = groups.get(name);
     long dueMs = group == null ? Long.MAX_VALUE : group.advance();
     if (group == null || group.isUnused()) {
       groups.remove(name);
-      GroupImage image = host.image(name);
+      GroupImage image = shard.image(name);
       if (image == null || !image.state().hasKafka() || image.members().isEmpty()) {
         return;
       }
       dueMs = open(name, image.state().getKafka().getClassic()).advance();
     }
     if (dueMs != Long.MAX_VALUE && !timers.has(name)) {
-      timers.after(Math.max(0, dueMs - host.nowMs()), name, () -> settle(name));
+      timers.after(Math.max(0, dueMs - shard.nowMs()), name, () -> settle(name));
     }
   }
 
@@ -110,15 +100,15 @@ final class KafkaCoordinator {
   }
 
   private void settleSoon(String name) {
-    if (leads) {
-      timers.after(0, name, () -> settle(name));
-    }
+    timers.after(0, name, () -> settle(name));
   }
 
   private LiveGroup open(String name, boolean classic) {
     Runnable wake = () -> settleSoon(name);
     LiveGroup group =
-        classic ? new ClassicGroup(name, host, wake) : new ConsumerProtocolGroup(name, host, wake);
+        classic
+            ? new ClassicGroup(name, shard, wake)
+            : new ConsumerProtocolGroup(name, shard, wake);
     groups.put(name, group);
     return group;
   }
@@ -126,10 +116,10 @@ final class KafkaCoordinator {
   /** Serves a request. May also throw its error. */
   CompletableFuture<KafkaCallResponse> call(KafkaCallRequest request) {
     String name = request.getGroup();
-    GroupImage image = host.image(name);
-    if (!leads || (image != null && image.hasMembersBefore(host.generationMin()))) {
-      throw GrpcCoordinator.notLeader(
-          host.number()); // TopicUpdates removes members after a recovery.
+    GroupImage image = shard.image(name);
+    if (!shard.context.leads()
+        || (image != null && image.hasMembersBefore(shard.generationMin()))) {
+      throw shard.context.notLeader(); // TopicUpdates removes members after a recovery.
     }
     boolean joins =
         request.hasJoin() || (request.hasConsumerHeartbeat() && request.getGeneration() == 0);
@@ -167,7 +157,7 @@ final class KafkaCoordinator {
   private <G extends LiveGroup> G existing(String name, Class<G> type) {
     LiveGroup group = groups.get(name);
     if (!type.isInstance(group)) {
-      throw KafkaHost.unknownMember();
+      throw LiveGroup.unknownMember();
     }
     return type.cast(group);
   }
@@ -175,21 +165,21 @@ final class KafkaCoordinator {
   private <G extends LiveGroup> G joinable(String name, Class<G> type) {
     if (!type.isInstance(groups.get(name))) {
       settle(name);
-      if (!groups.containsKey(name) && host.members(name).isEmpty()) {
+      if (!groups.containsKey(name) && shard.members(name).isEmpty()) {
         open(name, type == ClassicGroup.class);
         settleSoon(name);
       }
     }
     LiveGroup group = groups.get(name);
     if (!type.isInstance(group)) {
-      throw KafkaHost.otherProtocol(name);
+      throw LiveGroup.otherProtocol(name);
     }
     return type.cast(group);
   }
 
   private CompletableFuture<KafkaCallResponse> join(
       KafkaCallRequest request, @Nullable GroupImage image) {
-    host.metadata().get().requireNoStandby();
+    shard.metadata().requireNoStandby();
     String id = request.getMemberId();
     boolean dynamic = request.getInstanceId().isEmpty();
     if (id.isEmpty() && dynamic && request.getJoin().getIdRequired()) {
@@ -204,7 +194,7 @@ final class KafkaCoordinator {
     if (!id.isEmpty() && !offeredIds.containsEntry(request.getOwner(), offer(request, id))) {
       return existing(request.getGroup(), ClassicGroup.class).join(request, null);
     }
-    if (image == null || image.state().getGeneration() < host.generationMin()) {
+    if (image == null || image.state().getGeneration() < shard.generationMin()) {
       return note(request, false).thenCompose(created -> call(request));
     }
     offeredIds.remove(request.getOwner(), offer(request, id));
@@ -235,8 +225,8 @@ final class KafkaCoordinator {
     if (groups.get(request.getGroup()) instanceof ClassicGroup classic) {
       return classic.leave(request);
     }
-    throw host.members(request.getGroup()).isEmpty()
-        ? KafkaHost.unknownMember()
+    throw shard.members(request.getGroup()).isEmpty()
+        ? LiveGroup.unknownMember()
         : KafkaRefusal.GROUP_AUTHORIZATION_FAILED.because("the members use another protocol");
   }
 
@@ -247,13 +237,13 @@ final class KafkaCoordinator {
         .addAllTopics(request.getCommit().getTopicsList())
         .setWithoutMembers(alone)
         .setOwner(request.getOwner());
-    return host.propose(request.getGroup(), request.getOwner(), command);
+    return shard.propose(request.getGroup(), request.getOwner(), command);
   }
 
   private CompletableFuture<KafkaCallResponse> commit(
       KafkaCallRequest request, @Nullable GroupImage image) {
     if (image == null && request.getGeneration() >= 0) {
-      throw KafkaHost.unknownMember();
+      throw LiveGroup.unknownMember();
     }
     if (image == null) {
       return note(request, true).thenApply(noted -> permit(request));
@@ -268,29 +258,29 @@ final class KafkaCoordinator {
   private boolean isAlone(KafkaCallRequest request) {
     LiveGroup group = groups.get(request.getGroup());
     return request.getGeneration() < 0
-        && host.members(request.getGroup()).isEmpty()
+        && shard.members(request.getGroup()).isEmpty()
         && (group == null || group.isUnused());
   }
 
   /** Whether the stored group has the commit's topics, and is far from expiring them. */
   private boolean isNoted(ConsumerGroupState state, KafkaCallRequest request, boolean alone) {
-    long sinceMs = host.time().unixMs() - noteEveryMs;
+    long sinceMs = shard.context.time().unixMs() - noteEveryMs;
     Set<Integer> noted =
         Stream.concat(
                 state.getTopicsList().stream(),
                 state.getLeftList().stream().filter(topic -> topic.getLeftUnixMs() >= sinceMs))
             .map(GroupTopic::getTopicId)
             .collect(Collectors.toSet());
-    return state.getGeneration() >= host.generationMin()
+    return state.getGeneration() >= shard.generationMin()
         && (!alone || state.getIdleSinceUnixMs() >= sinceMs)
         && request.getCommit().getTopicsList().stream()
             .allMatch(topic -> noted.contains(topic.getTopicId()));
   }
 
   private KafkaCallResponse permit(KafkaCallRequest request) {
-    GroupImage image = host.image(request.getGroup());
-    if (!leads || image == null) {
-      throw GrpcCoordinator.notLeader(host.number());
+    GroupImage image = shard.image(request.getGroup());
+    if (!shard.context.leads() || image == null) {
+      throw shard.context.notLeader();
     }
     ConsumerGroupState state = image.state();
     return KafkaCallResponse.newBuilder()
@@ -312,14 +302,14 @@ final class KafkaCoordinator {
     KafkaCallResponse.Builder response = KafkaCallResponse.newBuilder().setOrder(order);
     if (image == null) { // A recovery may have lost the group. Its offsets are valid then.
       return response
-          .setBornGeneration(host.nextBornGeneration())
-          .setListsAllTopics(host.generationMin() == 0)
+          .setBornGeneration(shard.nextBornGeneration())
+          .setListsAllTopics(shard.generationMin() == 0)
           .build();
     }
     ConsumerGroupState state = image.state();
     response.setBornGeneration(state.getBornGeneration());
     response.setListsAllTopics(
-        state.getListsAllTopics() && state.getGeneration() >= host.generationMin());
+        state.getListsAllTopics() && state.getGeneration() >= shard.generationMin());
     Stream.concat(state.getTopicsList().stream(), state.getLeftList().stream())
         .forEach(topic -> response.addTopicIds(topic.getTopicId()));
     List<Long> ids = request.getFetch().getPartitionIdsList();

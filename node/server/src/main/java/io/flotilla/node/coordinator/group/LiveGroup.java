@@ -2,6 +2,7 @@ package io.flotilla.node.coordinator.group;
 
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.KafkaRefusal;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import java.util.List;
 
@@ -27,7 +28,7 @@ interface LiveGroup {
   /**
    * Catches up with the stored group and the clock.
    *
-   * @return when to call it again, by {@link KafkaHost#nowMs}; {@code Long.MAX_VALUE} = never
+   * @return when to call it again, by {@link GroupShard#nowMs}; {@code Long.MAX_VALUE} = never
    */
   long advance();
 
@@ -47,4 +48,14 @@ interface LiveGroup {
   boolean isCompleting();
 
   Presence presence(String memberId);
+
+  static FlotillaException unknownMember() {
+    return KafkaRefusal.UNKNOWN_MEMBER_ID.because("the group has no such member");
+  }
+
+  static FlotillaException otherProtocol(String group) {
+    return KafkaRefusal.INCONSISTENT_GROUP_PROTOCOL.because(
+        "the members of consumer group \"%s\" use another protocol: stop them all first"
+            .formatted(group));
+  }
 }

@@ -2,15 +2,30 @@ package io.flotilla.node.coordinator.group;
 
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.OpenSessionResponse;
 import io.flotilla.proto.internal.v1.SessionAssignment;
 import io.flotilla.proto.internal.v1.SessionJoined;
+import io.flotilla.proto.internal.v1.SessionPartition;
+import io.flotilla.proto.state.v1.ConsumerGroupState;
+import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.MemberState;
+import io.flotilla.proto.state.v1.OwnedPartition;
+import io.flotilla.proto.state.v1.PartitionRef;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A member's session, as long as its stream lasts. Confined to flotilla-coordinator. */
-final class Session {
+/**
+ * A member's session, as long as its stream lasts. Any thread may call the public methods. The rest
+ * is confined to flotilla-coordinator.
+ */
+public final class Session {
 
+  private final GroupShard shard;
   private final String group;
   private final int node;
   private final MemberLink link;
@@ -21,10 +36,26 @@ final class Session {
   private boolean over;
   private boolean leaves;
 
-  Session(String group, int node, MemberLink link) {
+  Session(GroupShard shard, String group, int node, MemberLink link) {
+    this.shard = shard;
     this.group = group;
     this.node = node;
     this.link = link;
+  }
+
+  /** Reports that the member has released partitions. Each id is a model.PartitionId. */
+  public void release(List<Long> partitionIds) {
+    shard.context.execute(() -> shard.grpc.release(this, partitionIds));
+  }
+
+  /** Removes the member permanently. Its link is ended once the group has removed it. */
+  public void leave() {
+    shard.context.execute(() -> shard.grpc.leave(this));
+  }
+
+  /** Called when the member's stream has ended. */
+  public void close() {
+    shard.context.execute(() -> shard.grpc.closed(this));
   }
 
   String group() {
@@ -61,7 +92,7 @@ final class Session {
     return leaves;
   }
 
-  void leave() {
+  void markLeaving() {
     leaves = true;
   }
 
@@ -73,7 +104,8 @@ final class Session {
   }
 
   /** Sends the assignment to the member, if it has changed. */
-  void assign(SessionAssignment assignment) {
+  void assign(GroupImage image, MemberState member) {
+    SessionAssignment assignment = assignment(image, member);
     if (lastSent == null || !lastSent.getPartitionsList().equals(assignment.getPartitionsList())) {
       lastSent = assignment;
       link.send(OpenSessionResponse.newBuilder().setAssignment(assignment).build());
@@ -90,5 +122,49 @@ final class Session {
   /** Records that the stream has ended. */
   void broken() {
     over = true;
+  }
+
+  private static SessionAssignment assignment(GroupImage image, MemberState member) {
+    if (image.state().hasWork()) {
+      return workerAssignment(image.state());
+    }
+    Map<Integer, GroupTopic> topics = new HashMap<>();
+    image.state().getTopicsList().forEach(topic -> topics.put(topic.getTopicId(), topic));
+    Set<PartitionId> targets = new HashSet<>();
+    for (PartitionRef target : member.getTargetList()) {
+      targets.add(new PartitionId(target.getTopicId(), target.getPartition()));
+    }
+    SessionAssignment.Builder assignment =
+        SessionAssignment.newBuilder().setGeneration(image.state().getGeneration());
+    for (OwnedPartition owned : member.getOwnedList()) {
+      PartitionId id = new PartitionId(owned.getTopicId(), owned.getPartition());
+      GroupTopic topic = topics.getOrDefault(id.topicId(), GroupTopic.getDefaultInstance());
+      assignment.addPartitions(
+          SessionPartition.newBuilder()
+              .setPartitionId(id.toLong())
+              .setTopic(topic.getName())
+              .setGeneration(owned.getGeneration())
+              .setDiscovered(id.partition() >= topic.getFirstDiscovered())
+              .setSinceUnixMs(topic.getSinceUnixMs())
+              .setRevoking(!targets.contains(id)));
+    }
+    return assignment.build();
+  }
+
+  /** All topics of the group. The worker's node matches them against its subscriptions. */
+  private static SessionAssignment workerAssignment(ConsumerGroupState group) {
+    SessionAssignment.Builder assignment =
+        SessionAssignment.newBuilder().setGeneration(group.getGeneration());
+    for (GroupTopic topic : group.getTopicsList()) {
+      assignment.addPartitions(
+          SessionPartition.newBuilder()
+              .setPartitionId(new PartitionId(topic.getTopicId(), 0).toLong())
+              .setTopic(topic.getName())
+              .setGeneration(group.getGeneration())
+              .setSinceUnixMs(topic.getSinceUnixMs())
+              .setPartitionCount(topic.getPartitions())
+              .setFirstDiscovered(topic.getFirstDiscovered()));
+    }
+    return assignment.build();
   }
 }

@@ -2,6 +2,7 @@ package io.flotilla.node.coordinator.group;
 
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.model.Time;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.GroupTopic;
@@ -41,15 +42,18 @@ final class TopicUpdates {
 
   private final int number;
   private final Subscriptions subscriptions;
+  private final Time time;
   private final Function<ConsumerGroupCommand, CompletableFuture<ConsumerGroupOutcome>> log;
   private final Map<String, Pending> pending = new HashMap<>(); // by consumer group
 
   TopicUpdates(
       int number,
       Subscriptions subscriptions,
+      Time time,
       Function<ConsumerGroupCommand, CompletableFuture<ConsumerGroupOutcome>> log) {
     this.number = number;
     this.subscriptions = subscriptions;
+    this.time = time;
     this.log = log;
   }
 
@@ -69,9 +73,9 @@ final class TopicUpdates {
       boolean hasTime = owner == 0 || nanos.getOrDefault(owner, 0L) < NANOS_MAX;
       boolean hasCapacity = bytes.getOrDefault(owner, 0L) < BYTES_MAX;
       if (hasTime && hasCapacity && !pending.containsKey(group.state().getName())) {
-        long start = System.nanoTime();
+        long start = time.nanos();
         bytes.merge(owner, update(image, group, owner), Long::sum);
-        nanos.merge(owner, System.nanoTime() - start, Long::sum);
+        nanos.merge(owner, time.nanos() - start, Long::sum);
       }
     }
   }

@@ -1,10 +1,9 @@
 package io.flotilla.node.core.group;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import io.flotilla.node.core.Applied;
-import io.flotilla.node.core.StateMachine;
+import io.flotilla.node.core.ShardMachine;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Owners;
 import io.flotilla.node.store.Keys;
@@ -12,15 +11,15 @@ import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
+import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
-import io.flotilla.proto.state.v1.CoordinatorCommand;
 import io.flotilla.proto.state.v1.CoordinatorCounters;
-import io.flotilla.proto.state.v1.CoordinatorOutcome;
 import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.state.v1.KafkaGroup;
 import io.flotilla.proto.state.v1.MemberState;
+import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.UpdateTopics;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
@@ -46,7 +45,13 @@ import org.jspecify.annotations.Nullable;
  * entry are applied. A rejected command changes nothing, but its minimum generation applies.
  * Confined to the apply thread, except {@link #images}.
  */
-public final class ConsumerGroupMachine implements StateMachine {
+public final class ConsumerGroupMachine implements ShardMachine {
+
+  public static final ShardMachine.Kind<ConsumerGroupMachine> KIND =
+      new ShardMachine.Kind<>(
+          PartitionCommand.CommandCase.CONSUMER_GROUP,
+          ConsumerGroupMachine::hasRows,
+          ConsumerGroupMachine::new);
 
   private final long coordinator;
   private final Consumer<Collection<String>> listener;
@@ -58,18 +63,7 @@ public final class ConsumerGroupMachine implements StateMachine {
   private volatile long generationFloor;
   private volatile Map<String, GroupImage> images = Map.of();
 
-  /** A machine whose work is not measured. */
-  public ConsumerGroupMachine(
-      long coordinator, Store store, Consumer<Collection<String>> listener) {
-    this(coordinator, store, listener, (work, owner) -> work.run());
-  }
-
-  /**
-   * @param coordinator the key prefix of its partition's rows
-   * @param listener called on the apply thread with the consumer groups that changed or were
-   *     deleted; must not block
-   * @param meter runs work immediately, and may charge it to the given owner
-   */
+  /** See {@link Loader#load}. */
   public ConsumerGroupMachine(
       long coordinator,
       Store store,
@@ -83,6 +77,13 @@ public final class ConsumerGroupMachine implements StateMachine {
     Map<String, GroupImage> first = new HashMap<>();
     groups.forEach((name, group) -> first.put(name, group.image()));
     images = Collections.unmodifiableMap(first);
+  }
+
+  private static boolean hasRows(View view, long coordinator) {
+    try (View.Cursor rows =
+        view.scan(Table.GROUPS, Keys.of(coordinator), GroupKeys.to(coordinator))) {
+      return rows.next();
+    }
   }
 
   private void open(View view) {
@@ -136,31 +137,30 @@ public final class ConsumerGroupMachine implements StateMachine {
   }
 
   @Override
-  public ByteString apply(Applied at, ByteString command, WriteBatch batch) {
-    CoordinatorCommand entry = decode(at, command);
+  public List<AppendOutcome> apply(Applied at, List<PartitionCommand> entry, WriteBatch batch) {
+    long timeMs = entry.get(entry.size() - 1).getAgreedTimeUnixMs();
+    List<ConsumerGroupCommand> commands =
+        entry.stream().map(PartitionCommand::getConsumerGroup).toList();
     List<ConsumerGroupOutcome.Builder> outcomes = new ArrayList<>();
     SortedMap<String, Long> touched = new TreeMap<>(); // group → owner of its last command
-    for (ConsumerGroupCommand one : entry.getCommandsList()) {
-      meter.accept(
-          () -> outcomes.add(apply(at, entry.getTimeUnixMs(), one, touched, batch)),
-          one.getOwner());
+    for (ConsumerGroupCommand one : commands) {
+      meter.accept(() -> outcomes.add(apply(at, timeMs, one, touched, batch)), one.getOwner());
     }
-    touched.forEach(
-        (name, owner) -> meter.accept(() -> assign(name, entry.getTimeUnixMs(), batch), owner));
+    touched.forEach((name, owner) -> meter.accept(() -> assign(name, timeMs, batch), owner));
     changed.addAll(touched.keySet());
-    CoordinatorOutcome.Builder response = CoordinatorOutcome.newBuilder();
+    List<AppendOutcome> response = new ArrayList<>();
     for (int i = 0; i < outcomes.size(); i++) {
       ConsumerGroupOutcome.Builder outcome = outcomes.get(i);
-      ConsumerGroup group = groups.get(entry.getCommands(i).getGroup());
+      ConsumerGroup group = groups.get(commands.get(i).getGroup());
       if (group != null && outcome.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED) {
         outcome
             .setGeneration(group.row().getGeneration())
             .setWork(group.row().hasWork())
             .setBornGeneration(group.row().getBornGeneration());
       }
-      response.addOutcomes(outcome);
+      response.add(AppendOutcome.newBuilder().setConsumerGroup(outcome).build());
     }
-    return response.build().toByteString();
+    return response;
   }
 
   private void assign(String name, long timeMs, WriteBatch batch) {
@@ -170,14 +170,6 @@ public final class ConsumerGroupMachine implements StateMachine {
     }
     write(name, group, batch);
     memory.measure(name, group);
-  }
-
-  private CoordinatorCommand decode(Applied at, ByteString command) {
-    try {
-      return CoordinatorCommand.parseFrom(command);
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a coordinator cannot read its command at " + at, e);
-    }
   }
 
   private ConsumerGroupOutcome.Builder apply(

@@ -10,25 +10,20 @@ import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
-import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
-import io.flotilla.proto.state.v1.CoordinatorCommand;
-import io.flotilla.proto.state.v1.CoordinatorOutcome;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.RaftGroupCommand;
 import io.flotilla.proto.state.v1.RaftGroupOutcome;
 import java.io.IOException;
-import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Function;
 
 /**
  * The state machine of a Raft group that carries one or more partitions. Passes each command to the
@@ -47,8 +42,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
   private final long group;
   private final Store store;
   private final LogListener listener;
-  private final Function<KeyPrefix, StateMachine> openCoordinator;
-  private final SortedMap<PartitionId, StateMachine> coordinators = new TreeMap<>();
+  private final List<ShardMachines> shards;
   private final SortedMap<PartitionId, EventLog> logs = new TreeMap<>();
   private final SortedSet<PartitionId> changed = new TreeSet<>();
   private final SortedSet<PartitionId> compacted = new TreeSet<>();
@@ -62,25 +56,17 @@ public final class PartitionRaftGroupMachine implements StateMachine {
   private ApplyContext.EntryWork work = new ApplyContext.EntryWork();
 
   /**
-   * @param openCoordinator opens a coordinator's state machine: now if it has rows, otherwise on
-   *     its first command
+   * @param shards one for each kind of shard that coordinators have
    */
   public PartitionRaftGroupMachine(
-      long group,
-      Store store,
-      LogListener listener,
-      Function<KeyPrefix, StateMachine> openCoordinator) {
+      long group, Store store, LogListener listener, List<ShardMachines> shards) {
     this.group = group;
     this.store = store;
     this.listener = listener;
-    this.openCoordinator = openCoordinator;
+    this.shards = shards;
     for (PartitionId partition : CarriedPartitions.by(group, store)) {
       KeyPrefix prefix = KeyPrefix.of(store, partition);
-      try (View.Cursor rows = store.scan(Table.GROUPS, prefix.from(), prefix.to())) {
-        if (rows.next()) {
-          coordinators.put(partition, openCoordinator.apply(prefix));
-        }
-      }
+      shards.forEach(kind -> kind.openIfStored(prefix, store));
     }
   }
 
@@ -92,35 +78,10 @@ public final class PartitionRaftGroupMachine implements StateMachine {
     for (PartitionCommand partitionCommand : entry.getCommandsList()) {
       long version = (at.index() << POSITION_BITS) + outcome.getOutcomesCount();
       outcome.addOutcomes(apply(at, version, entry, partitionCommand, batch));
+      shards.forEach(kind -> kind.openFor(partitionCommand, batch));
     }
-    coordinators.forEach((id, machine) -> coordinate(id, machine, at, entry, outcome, batch));
+    shards.forEach(kind -> kind.apply(at, entry, outcome, batch));
     return outcome.build().toByteString();
-  }
-
-  /** Applies an entry's commands for a coordinator together, so they cause only one rebalance. */
-  private static void coordinate(
-      PartitionId id,
-      StateMachine machine,
-      Applied at,
-      RaftGroupCommand entry,
-      RaftGroupOutcome.Builder outcome,
-      WriteBatch batch) {
-    CoordinatorCommand.Builder all = CoordinatorCommand.newBuilder();
-    Queue<AppendOutcome.Builder> responses = new ArrayDeque<>();
-    for (int i = 0; i < entry.getCommandsCount(); i++) {
-      PartitionCommand one = entry.getCommands(i);
-      if (one.hasConsumerGroup() && one.getPartitionId() == id.toLong()) {
-        all.addCommands(one.getConsumerGroup()).setTimeUnixMs(one.getAgreedTimeUnixMs());
-        responses.add(outcome.getOutcomesBuilder(i));
-      }
-    }
-    try {
-      CoordinatorOutcome.parseFrom(machine.apply(at, all.build().toByteString(), batch))
-          .getOutcomesList()
-          .forEach(one -> responses.remove().setConsumerGroup(one));
-    } catch (IOException e) {
-      throw new IllegalStateException("unreadable outcome of a coordinator's command", e);
-    }
   }
 
   private AppendOutcome apply(
@@ -150,8 +111,6 @@ public final class PartitionRaftGroupMachine implements StateMachine {
     AppendOutcome response = CommandKind.of(command).apply(context, command);
     if (command.hasCompact()) {
       compacted.add(partition);
-    } else if (command.hasConsumerGroup()) { // Its outcome is filled in by coordinate().
-      coordinators.computeIfAbsent(partition, id -> openCoordinator.apply(log.prefix()));
     }
     if (!LogBounds.of(log.state()).equals(LogBounds.of(before))
         || log.state().getLocalStartOffset() > before.getLocalStartOffset()
@@ -168,7 +127,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
     dropped.merge(KeyPrefix.of(batch, partition), bytes, Long::sum);
     CarriedPartitions.drop(group, partition, batch);
     logs.remove(partition);
-    coordinators.remove(partition);
+    shards.forEach(kind -> kind.drop(partition));
     changed.remove(partition);
     compacted.remove(partition);
   }
@@ -196,7 +155,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
 
   @Override
   public void makeVisible() {
-    coordinators.values().forEach(StateMachine::makeVisible);
+    shards.forEach(ShardMachines::makeVisible);
     dropped.forEach(
         (prefix, bytes) -> {
           listener.dropped(prefix.partition());

@@ -6,6 +6,7 @@ import io.flotilla.node.broker.stream.RequestStream;
 import io.flotilla.node.broker.stream.StreamCall;
 import io.flotilla.node.coordinator.group.GroupCoordinators;
 import io.flotilla.node.coordinator.group.MemberLink;
+import io.flotilla.node.coordinator.group.Session;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.OpenSessionRequest;
 import io.flotilla.proto.internal.v1.OpenSessionResponse;
@@ -23,7 +24,7 @@ final class SessionCall extends StreamCall<OpenSessionResponse>
 
   private final GroupCoordinators coordinators;
   private final NewestAssignment newest = new NewestAssignment(serial, this::pass);
-  private GroupCoordinators.@Nullable OpenSession session;
+  private @Nullable Session session;
   private @Nullable OpenSessionResponse assignment;
 
   SessionCall(GroupCoordinators coordinators, AdmittedStream<OpenSessionResponse> stream) {
@@ -47,7 +48,7 @@ final class SessionCall extends StreamCall<OpenSessionResponse>
     if (writer.ended()) {
       return;
     }
-    GroupCoordinators.OpenSession open = session;
+    Session open = session;
     if (request.hasJoin() && open == null) {
       session = coordinators.open(request.getJoin(), this);
     } else if (request.hasRelease() && open != null) {
@@ -77,7 +78,7 @@ final class SessionCall extends StreamCall<OpenSessionResponse>
   @Override
   protected void cleanUp() {
     unregister();
-    GroupCoordinators.OpenSession open = session;
+    Session open = session;
     if (open != null) {
       open.close();
     }

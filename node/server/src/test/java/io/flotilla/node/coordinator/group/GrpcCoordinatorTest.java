@@ -4,33 +4,20 @@ import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_LEADER_UNKNOWN
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_MEMBER_FENCED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.node.coordinator.CoordinatorNode;
 import io.flotilla.node.core.group.Groups;
-import io.flotilla.node.core.metadata.AccessImage;
-import io.flotilla.node.core.metadata.MetadataImage;
-import io.flotilla.node.core.metadata.ProducerImage;
-import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.OpenSessionResponse;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.internal.v1.SessionJoin;
 import io.flotilla.proto.internal.v1.SessionPartition;
-import io.flotilla.proto.state.v1.BackupState;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
-import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.CoordinatorCommand;
 import io.flotilla.proto.state.v1.JoinMember;
-import io.flotilla.proto.state.v1.JoinTokenSet;
-import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.task.ManualTimers;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,19 +28,11 @@ import org.junit.jupiter.api.Test;
  * written as partition numbers: "0 (1)" = the member has partition 0 and must release partition 1.
  * The test fakes the log and the clock.
  */
-class GrpcCoordinatorTest {
+class GrpcCoordinatorTest extends CoordinatorFixture {
 
   private static final int SESSION_TIMEOUT_MS = 1_500;
   private static final long OWNER = 5;
 
-  private final Groups replica = new Groups();
-  private final ManualTimers clock = new ManualTimers();
-  private boolean majority = true;
-  private boolean queueFull;
-  private final List<ConsumerGroupCommand> proposed = new ArrayList<>();
-  private int partitions = 2;
-  private int recoveries;
-  private GrpcCoordinator coordinator = elected();
   private Stream a = joins("a");
   private Stream b = joins("b");
 
@@ -66,8 +45,7 @@ class GrpcCoordinatorTest {
 
   @Test
   void aNewMemberGetsAPartitionWhenItsOwnerHasReleasedIt() {
-    partitions = 3;
-    coordinator.refreshTopics();
+    metadataChanges(3, 0);
     assertThat(b.partitions).isEqualTo("1 2");
 
     Stream c = joins("c");
@@ -80,20 +58,19 @@ class GrpcCoordinatorTest {
   }
 
   @Test
-  void aReleaseWithoutRoomInTheQueueEndsTheStreamSoThatItIsSentAgain() {
-    queueFull = true;
+  void aReleaseThatIsThrottledEndsTheStreamSoThatItIsSentAgain() {
+    throttled = true;
     a.letsGo(0);
     assertThat(a.end).isEqualTo(ErrorReason.ERROR_REASON_THROTTLED);
 
-    queueFull = false;
-    clock.pass(SESSION_TIMEOUT_MS);
+    throttled = false;
+    pass(SESSION_TIMEOUT_MS);
     assertThat(b.partitions).as("a has not come back").isEqualTo("0 1");
   }
 
   @Test
   void eachCommandNamesTheUserThatCausedIt() {
-    partitions = 3;
-    coordinator.refreshTopics();
+    metadataChanges(3, 0);
     a.leaves();
 
     assertThat(proposed).allMatch(command -> command.getOwner() == OWNER);
@@ -104,15 +81,14 @@ class GrpcCoordinatorTest {
   void aListOfGroupsLeavesOutTheirSubscriptionsAndHistory() {
     var list = ReadGroupsRequest.newBuilder().setLimit(10).setBrief(true).build();
 
-    assertThat(GroupSnapshots.of(coordinator, Map.of(), list))
+    assertThat(GroupSnapshots.of(shard(), list))
         .singleElement()
         .satisfies(group -> assertThat(group.getState().size()).isLessThan(30));
   }
 
   @Test
   void aForcedRecoveryEndsEarlierMemberships() {
-    recoveries = 1;
-    coordinator.refreshTopics();
+    metadataChanges(2, 1);
 
     assertThat(a.end).isEqualTo(ERROR_REASON_MEMBER_FENCED);
     assertThat(joins("c").partitions).isEqualTo("0 1");
@@ -128,26 +104,26 @@ class GrpcCoordinatorTest {
   @Test
   void aMemberWhoseStreamBreaksKeepsItsPartitionsIfItComesBackInTime() {
     a.breaks();
-    clock.pass(SESSION_TIMEOUT_MS - 1);
+    pass(SESSION_TIMEOUT_MS - 1);
     a = resumes("a");
-    clock.pass(SESSION_TIMEOUT_MS);
+    pass(SESSION_TIMEOUT_MS);
     assertThat(a.partitions).isEqualTo("0");
     assertThat(b.partitions).isEqualTo("1");
   }
 
   @Test
   void itTellsTheBalancerWhileASessionTimeoutRuns() {
-    assertThat(coordinator.awaitsMember()).isFalse();
+    assertThat(node.groups.awaitsMember(CoordinatorNode.RAFT_GROUP)).isFalse();
     a.breaks();
-    assertThat(coordinator.awaitsMember()).isTrue();
-    clock.pass(SESSION_TIMEOUT_MS);
-    assertThat(coordinator.awaitsMember()).isFalse();
+    assertThat(node.groups.awaitsMember(CoordinatorNode.RAFT_GROUP)).isTrue();
+    pass(SESSION_TIMEOUT_MS);
+    assertThat(node.groups.awaitsMember(CoordinatorNode.RAFT_GROUP)).isFalse();
   }
 
   @Test
   void aMemberThatDoesNotComeBackInTimeLosesItsPartitions() {
     a.breaks();
-    clock.pass(SESSION_TIMEOUT_MS);
+    pass(SESSION_TIMEOUT_MS);
     assertThat(b.partitions).isEqualTo("0 1");
     assertThat(resumes("a").end).as("too late").isEqualTo(ERROR_REASON_MEMBER_FENCED);
   }
@@ -158,7 +134,7 @@ class GrpcCoordinatorTest {
     assertThat(a.end).isEqualTo(ERROR_REASON_MEMBER_FENCED);
 
     a.breaks();
-    clock.pass(SESSION_TIMEOUT_MS);
+    pass(SESSION_TIMEOUT_MS);
     assertThat(next.partitions).isEqualTo("0");
     assertThat(b.partitions).isEqualTo("1");
   }
@@ -167,18 +143,17 @@ class GrpcCoordinatorTest {
   void anExpiredMemberIsRemovedWhenThereIsAMajorityAgain() {
     majority = false;
     a.breaks();
-    clock.pass(SESSION_TIMEOUT_MS);
+    pass(SESSION_TIMEOUT_MS);
     assertThat(b.partitions).isEqualTo("1");
 
     majority = true;
-    clock.pass(1_000);
+    pass(1_000);
     assertThat(b.partitions).isEqualTo("0 1");
   }
 
   @Test
   void aReleaseThatFailsEndsTheSessionSoThatTheNodeSendsItAgain() {
-    partitions = 3;
-    coordinator.refreshTopics();
+    metadataChanges(3, 0);
     Stream c = joins("c");
     majority = false;
     b.letsGo(2);
@@ -191,109 +166,57 @@ class GrpcCoordinatorTest {
 
   @Test
   void aNewLeaderKnowsTheMembersAndGivesThemMoreTimeToFindIt() {
-    coordinator.follow();
+    failOver();
     assertThat(List.of(a.end, b.end)).containsOnly(ERROR_REASON_LEADER_UNKNOWN);
 
-    coordinator = elected();
     b = resumes("b");
     assertThat(b.partitions).isEqualTo("1");
-    clock.pass(SESSION_TIMEOUT_MS);
+    pass(SESSION_TIMEOUT_MS);
     assertThat(b.partitions).as("a may still be looking for the leader").isEqualTo("1");
-    clock.pass(GrpcCoordinator.FAIL_OVER.toMillis());
+    pass(GroupShard.FAIL_OVER.toMillis());
     assertThat(b.partitions).isEqualTo("0 1");
   }
 
   @Test
-  void theTopicUpdatesOfOneUserLeaveRoomForThoseOfAnother() {
+  void theTopicUpdatesOfOneUserLeaveCapacityForThoseOfAnother() {
     CoordinatorCommand.Builder joins = CoordinatorCommand.newBuilder();
     var member = JoinMember.newBuilder().setMemberId("m").setSessionToken("s").addTopics("t*");
     for (int i = 0; i < 1_500; i++) {
       joins.addCommands(Groups.join(member.setOwner(7)).setGroup("many-" + i));
     }
+    Groups replica = new Groups();
     replica.apply(joins.addCommands(Groups.join(member.setOwner(9)).setGroup("other")).build());
     List<String> waiting = new ArrayList<>();
-    GrpcCoordinator slow =
-        new GrpcCoordinator(
+    TopicUpdates updates =
+        new TopicUpdates(
             1,
-            replica.machine()::images,
+            new Subscriptions(),
+            node.thread,
             command -> {
               waiting.add(command.getGroup());
               return new CompletableFuture<>();
-            },
-            this::topics,
-            clock::after);
+            });
 
-    slow.lead();
-    slow.refreshTopics();
+    updates.propose(metadata, replica.machine().images().values());
+    updates.propose(metadata, replica.machine().images().values());
 
     assertThat(waiting).hasSizeLessThan(1_100).contains("other").doesNotHaveDuplicates();
   }
 
-  /** A coordinator that knows only what was replicated. */
-  private GrpcCoordinator elected() {
-    replica.reopen();
-    GrpcCoordinator next =
-        new GrpcCoordinator(
-            1, replica.machine()::images, this::replicate, this::topics, clock::after);
-    next.lead();
-    return next;
+  @Test
+  void aSecondChangeOfTopicsWaitsForASecond() {
+    metadataChanges(3, 0);
+    metadataChanges(4, 0);
+    assertThat(a.partitions).isEqualTo("0");
+
+    pass(1_000);
+    assertThat(a.partitions).isEqualTo("0 3");
   }
 
-  private CompletableFuture<ConsumerGroupOutcome> replicate(ConsumerGroupCommand command) {
-    proposed.add(command);
-    if (queueFull) {
-      return CompletableFuture.failedFuture(FlotillaException.throttled("full", Duration.ZERO));
-    }
-    if (!majority) {
-      return CompletableFuture.failedFuture(FlotillaException.notLeader("no majority", null));
-    }
-    var outcomes =
-        replica.apply(
-            CoordinatorCommand.newBuilder()
-                .setTimeUnixMs(1_000)
-                .addCommands(command.toBuilder().setGenerationMin(topics().generationMin(0)))
-                .build());
-    coordinator.changed(Set.of(Groups.GROUP));
-    return CompletableFuture.completedFuture(outcomes.get(0));
-  }
-
-  private MetadataImage topics() {
-    return topics(partitions, recoveries);
-  }
-
-  static MetadataImage topics(int partitions, int recoveries) {
-    return topics(1, partitions, recoveries);
-  }
-
-  /** Topics t1, t2 and so on. */
-  static MetadataImage topics(int count, int partitions, int recoveries) {
-    List<Long> raftGroups = Collections.nCopies(partitions, 1_000L);
-    TreeMap<String, TopicInfo> byName = new TreeMap<>();
-    Map<Integer, TopicInfo> byId = new TreeMap<>();
-    for (int id = 1; id <= count; id++) {
-      var settings = StoredTopicSettings.getDefaultInstance();
-      TopicInfo topic = new TopicInfo(id, "t" + id, 1, 0, raftGroups, settings, List.of());
-      byName.put(topic.name(), topic);
-      byId.put(id, topic);
-    }
-    return new MetadataImage(
-        1,
-        new TreeMap<>(),
-        byName,
-        byId,
-        new TreeMap<>(),
-        count + 1,
-        1_001,
-        Set.of(),
-        1,
-        JoinTokenSet.getDefaultInstance(),
-        AccessImage.EMPTY,
-        null,
-        recoveries,
-        0,
-        List.of(),
-        ProducerImage.EMPTY,
-        BackupState.getDefaultInstance());
+  private void metadataChanges(int partitions, int recoveries) {
+    metadata = CoordinatorNode.topics(1, partitions, recoveries);
+    node.groups.metadataChanged();
+    pass(1);
   }
 
   private Stream joins(String member) {
@@ -320,7 +243,7 @@ class GrpcCoordinatorTest {
               .addTopics("t1")
               .build();
       session =
-          coordinator.open(
+          node.groups.open(
               SessionJoin.newBuilder()
                   .setGroup(Groups.GROUP)
                   .setMember(join.toByteString())
@@ -347,15 +270,15 @@ class GrpcCoordinatorTest {
     }
 
     void letsGo(int partition) {
-      coordinator.release(session, List.of(new PartitionId(1, partition).toLong()));
+      session.release(List.of(new PartitionId(1, partition).toLong()));
     }
 
     void leaves() {
-      coordinator.leave(session);
+      session.leave();
     }
 
     void breaks() {
-      coordinator.closed(session);
+      session.close();
     }
   }
 }

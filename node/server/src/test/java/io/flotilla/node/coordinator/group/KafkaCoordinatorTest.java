@@ -3,16 +3,19 @@ package io.flotilla.node.coordinator.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.node.coordinator.CoordinatorNode;
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.core.group.GroupLimits;
 import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.model.KafkaRefusal;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
 import io.flotilla.proto.internal.v1.KafkaOffsets;
 import io.flotilla.proto.internal.v1.KafkaSync;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.JoinMember;
+import io.flotilla.proto.state.v1.KafkaMember;
 import io.flotilla.proto.state.v1.MemberState;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +27,24 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Kafka clients of both group protocols at their coordinator. */
-class KafkaCoordinatorTest extends KafkaCoordinatorFixture {
+class KafkaCoordinatorTest extends CoordinatorFixture {
+  private static final int SESSION_MS = 3_000;
+  private static final int REBALANCE_MS = 10_000;
+  private static final long P0 = new PartitionId(1, 0).toLong();
+  private static final long P1 = new PartitionId(1, 1).toLong();
+
+  private CompletableFuture<KafkaCallResponse> call(KafkaCallRequest.Builder request) {
+    return node.groups.call(request.setGroup(Groups.GROUP).build());
+  }
+
+  private static KafkaCallRequest.Builder from(String id, int generation) {
+    return KafkaCallRequest.newBuilder().setMemberId(id).setGeneration(generation);
+  }
+
+  private void topics(int count) {
+    metadata = CoordinatorNode.topics(count, 2, 0);
+  }
+
   private KafkaCallResponse beat(KafkaCallRequest.Builder request, Long... owned) {
     return beat("t1", request, owned);
   }
@@ -83,23 +103,23 @@ class KafkaCoordinatorTest extends KafkaCoordinatorFixture {
   private List<String> matchAll(String id, int epoch) {
     KafkaCallRequest.Builder request = from(id, epoch);
     var beat = request.getConsumerHeartbeatBuilder().setRegex("t.*").setListsOwned(true);
-    beat.addAllTopics(metadata().topics().keySet());
+    beat.addAllTopics(metadata.topics().keySet());
     call(request).join();
     return Objects.requireNonNull(stored().members().get(id)).getTopicsList();
   }
 
   private GroupImage stored() {
-    return Objects.requireNonNull(replica.machine().images().get(Groups.GROUP));
+    return Objects.requireNonNull(shard().image(Groups.GROUP));
   }
 
   @Test
   void membersKeepTheirTopicsWhenARegularExpressionComesToMatchTooMany() {
-    topics = GroupLimits.TOPICS_MAX + 1;
+    topics(GroupLimits.TOPICS_MAX + 1);
     assertThatThrownBy(() -> matchAll("a", 0)).as("a new group").hasMessageContaining("501 topics");
-    topics = GroupLimits.TOPICS_MAX - 1;
+    topics(GroupLimits.TOPICS_MAX - 1);
     List<String> before = matchAll("a", 0);
 
-    topics += 2;
+    topics(GroupLimits.TOPICS_MAX + 1);
 
     List<String> kept = matchAll("a", 1);
     assertThat(kept).hasSize(GroupLimits.TOPICS_MAX).containsAll(before);
@@ -109,7 +129,7 @@ class KafkaCoordinatorTest extends KafkaCoordinatorFixture {
 
     var denied = from("d", beat("t502", from("d", 0)).getGroup().getGeneration());
     denied.getConsumerHeartbeatBuilder().addDeniedTopics("t502");
-    topics++;
+    topics(GroupLimits.TOPICS_MAX + 2);
     assertThat(beat("t502", denied).getMemberId()).as("the log refuses the change").isEqualTo("d");
   }
 
@@ -139,23 +159,27 @@ class KafkaCoordinatorTest extends KafkaCoordinatorFixture {
     var member = JoinMember.newBuilder().setMemberId("m").setSessionToken("s").addTopics("t1");
     beat(from("a", 0));
 
-    assertThatThrownBy(replicate(Groups.join(member).build())::join)
+    assertThatThrownBy(node.groups.propose(Groups.join(member).build())::join)
         .hasMessageContaining("stop them all");
     beat(from("a", -1));
-    replicate(Groups.join(member).build()).join();
+    node.groups.propose(Groups.join(member).build()).join();
 
-    assertThatThrownBy(() -> beat(from("a", 0))).hasMessageContaining("are gRPC clients");
+    assertThatThrownBy(() -> beat(from("a", 0))).hasMessageContaining("use another protocol");
+    member.setMemberId("k").setSessionToken("none").setKafka(KafkaMember.getDefaultInstance());
+    assertThatThrownBy(node.groups.propose(Groups.join(member).build())::join)
+        .as("a join that was already on its way")
+        .hasMessageContaining("are gRPC clients");
   }
 
   @Test
   void aGroupThatARecoveryLostHasTheOffsetsThatThePartitionsHave() {
-    recoveries = 1;
+    metadata = CoordinatorNode.topics(1, 2, 1);
 
     KafkaCallResponse known = call(from("", 0).setFetch(KafkaOffsets.getDefaultInstance())).join();
 
     assertThat(known.getBornGeneration()).isOne();
     assertThat(known.getListsAllTopics()).isFalse();
-    assertThat(commit("", -1)).allMatch(generation -> generation >= metadata().generationMin(0));
+    assertThat(commit("", -1)).allMatch(generation -> generation >= metadata.generationMin(0));
   }
 
   private static KafkaCallRequest.Builder joining(
@@ -228,7 +252,7 @@ class KafkaCoordinatorTest extends KafkaCoordinatorFixture {
         .addTopicsBuilder()
         .setTopic("t1")
         .addAllPartitions(List.of(0, 0, 1, 9));
-    LiveGroup live = Objects.requireNonNull(coordinator.groups().get(Groups.GROUP));
+    LiveGroup live = Objects.requireNonNull(shard().kafka.groups().get(Groups.GROUP));
     var unstored = new GroupImage(ConsumerGroupState.getDefaultInstance(), new TreeMap<>(), false);
 
     var synced = call(sync);
@@ -277,7 +301,7 @@ class KafkaCoordinatorTest extends KafkaCoordinatorFixture {
 
     boolean answered(KafkaCallResponse response, @Nullable Throwable fault) {
       if (fault != null) {
-        assertThat(KafkaRefusal.nameIn(GroupCoordinators.rejection(fault)))
+        assertThat(KafkaRefusal.nameIn(GroupShard.rejection(fault)))
             .isEqualTo("REBALANCE_IN_PROGRESS");
         stable = false;
       } else if (!stable && !syncing) {
@@ -307,7 +331,7 @@ class KafkaCoordinatorTest extends KafkaCoordinatorFixture {
     for (int round = 0; round < 100; round++) {
       for (int change = 0; change < 4; change++) {
         if (members.size() < 2 || (members.size() < 10 && random.nextBoolean())) {
-          members.add(new Classic(random.nextBoolean() ? "" : "i" + nowMs + "-" + change));
+          members.add(new Classic(random.nextBoolean() ? "" : "i" + round + "-" + change));
         } else {
           Classic gone = members.remove(random.nextInt(members.size()));
           if (random.nextBoolean()) {
@@ -323,11 +347,9 @@ class KafkaCoordinatorTest extends KafkaCoordinatorFixture {
       assertThat(members).allMatch(one -> one.stable && one.generation == generation);
       assertThat(stored.members().keySet())
           .containsExactlyInAnyOrderElementsOf(members.stream().map(one -> one.id).toList());
-      assertThat(joining.used()).isZero();
+      assertThat(shard().joining.used()).isZero();
       if (round % 10 == 0) {
-        coordinator.follow();
-        replica.reopen();
-        coordinator = elected();
+        failOver();
         run(members, REBALANCE_MS);
         assertThat(members)
             .as("after a failover")

@@ -6,9 +6,9 @@ import io.flotilla.node.core.Applied;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
-import io.flotilla.proto.state.v1.CoordinatorCommand;
 import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.JoinMember;
+import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionRacks;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
@@ -139,10 +139,10 @@ class AssignmentCostTest {
               charged.add(owner);
               work.run();
             });
-    var entry = CoordinatorCommand.newBuilder().addCommands(groups.join("m", "t1").setOwner(7));
+    var join = PartitionCommand.newBuilder().setConsumerGroup(groups.join("m", "t1").setOwner(7));
 
     try (WriteBatch batch = groups.store.newBatch()) {
-      machine.apply(new Applied(1, 1), entry.build().toByteString(), batch);
+      machine.apply(new Applied(1, 1), List.of(join.build()), batch);
     }
     assertThat(charged).containsExactly(7L, 7L);
   }

@@ -1,17 +1,15 @@
 package io.flotilla.node.core.group;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.core.Applied;
-import io.flotilla.node.core.StateMachine;
-import io.flotilla.node.core.log.KeyPrefix;
+import io.flotilla.node.core.log.ShardMachines;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.MemoryStore;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;
+import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.CoordinatorCommand;
-import io.flotilla.proto.state.v1.CoordinatorOutcome;
 import io.flotilla.proto.state.v1.DeleteGroup;
 import io.flotilla.proto.state.v1.FenceGroup;
 import io.flotilla.proto.state.v1.ForgetTopics;
@@ -20,6 +18,7 @@ import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.state.v1.OpenGroup;
 import io.flotilla.proto.state.v1.OwnedPartition;
+import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionRef;
 import io.flotilla.proto.state.v1.ReleaseOwned;
 import io.flotilla.proto.state.v1.RemovalReason;
@@ -33,7 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Function;
+import java.util.function.Consumer;
 
 /**
  * A coordinator's state machine on an in-memory store, driven as the adapter drives it. Has
@@ -47,19 +46,36 @@ public final class Groups {
 
   final MemoryStore store = new MemoryStore();
   final List<Collection<String>> heard = new ArrayList<>();
-  private ConsumerGroupMachine machine = new ConsumerGroupMachine(COORDINATOR, store, heard::add);
+  private ConsumerGroupMachine machine = load(COORDINATOR, store, heard::add);
   private final Map<String, Integer> partitions = new TreeMap<>();
   private long index;
   long timeMs = 1_000;
 
   /** Opens the coordinators of a Raft group, without a listener. */
-  public static Function<KeyPrefix, StateMachine> in(Store store) {
-    return prefix -> new ConsumerGroupMachine(prefix.number(), store, names -> {});
+  public static List<ShardMachines> in(Store store) {
+    return in(store, new TreeMap<>());
+  }
+
+  /** The same, and puts each machine that opens into the map. */
+  public static List<ShardMachines> in(Store store, Map<PartitionId, ConsumerGroupMachine> opened) {
+    return List.of(
+        new ShardMachines(
+            ConsumerGroupMachine.KIND,
+            prefix -> {
+              ConsumerGroupMachine machine = load(prefix.number(), store, names -> {});
+              opened.put(prefix.partition(), machine);
+              return machine;
+            }));
+  }
+
+  private static ConsumerGroupMachine load(
+      long prefix, Store store, Consumer<Collection<String>> listener) {
+    return new ConsumerGroupMachine(prefix, store, listener, (work, owner) -> work.run());
   }
 
   /** Discards all in-memory state. */
   public void reopen() {
-    machine = new ConsumerGroupMachine(COORDINATOR, store, heard::add);
+    machine = load(COORDINATOR, store, heard::add);
   }
 
   public ConsumerGroupMachine machine() {
@@ -101,14 +117,14 @@ public final class Groups {
   }
 
   public List<ConsumerGroupOutcome> apply(CoordinatorCommand entry) {
+    var command = PartitionCommand.newBuilder().setAgreedTimeUnixMs(entry.getTimeUnixMs());
+    List<PartitionCommand> commands =
+        entry.getCommandsList().stream().map(one -> command.setConsumerGroup(one).build()).toList();
     try (WriteBatch batch = store.newBatch()) {
-      byte[] outcome =
-          machine.apply(new Applied(1, ++index), entry.toByteString(), batch).toByteArray();
+      List<AppendOutcome> outcomes = machine.apply(new Applied(1, ++index), commands, batch);
       store.commit(batch);
       machine.makeVisible();
-      return CoordinatorOutcome.parseFrom(outcome).getOutcomesList();
-    } catch (InvalidProtocolBufferException e) {
-      throw new AssertionError(e);
+      return outcomes.stream().map(AppendOutcome::getConsumerGroup).toList();
     }
   }
 

@@ -4,7 +4,7 @@ import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_UNSPECIFIED;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.node.core.group.ConsumerGroupMachine;
+import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.Machine;
 import io.flotilla.node.core.log.PartitionRaftGroupMachine;
@@ -152,11 +152,7 @@ final class SimCluster {
   }
 
   private static PartitionRaftGroupMachine machine(long group, Store store) {
-    return new PartitionRaftGroupMachine(
-        group,
-        store,
-        (partition, bounds) -> {},
-        prefix -> new ConsumerGroupMachine(prefix.number(), store, names -> {}));
+    return new PartitionRaftGroupMachine(group, store, (partition, bounds) -> {}, Groups.in(store));
   }
 
   LogReader reader(PartitionId id) {

@@ -1,0 +1,260 @@
+package io.flotilla.node.coordinator.group;
+
+import io.flotilla.node.coordinator.Shard;
+import io.flotilla.node.coordinator.ShardContext;
+import io.flotilla.node.coordinator.Timers;
+import io.flotilla.node.core.group.ConsumerGroupMachine;
+import io.flotilla.node.core.group.GroupImage;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.metrics.Latency;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.state.v1.ConsumerGroupCommand;
+import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
+import io.flotilla.proto.state.v1.ConsumerGroupState;
+import io.flotilla.proto.state.v1.MemberState;
+import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.RemovalReason;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.task.Slots;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The consumer groups of one coordinator. {@link GrpcCoordinator} and {@link KafkaCoordinator}
+ * serve their members, and use this class to read and change the stored groups. It also tells
+ * groups of new topics, and expires unused groups. Confined to flotilla-coordinator.
+ */
+final class GroupShard implements Shard {
+  private static final Logger LOG = LoggerFactory.getLogger(GroupShard.class);
+
+  /** Added to a member's session timeout, so it can find a new leader. */
+  static final Duration FAIL_OVER = Duration.ofSeconds(3);
+
+  /** The pause before the failed removal of a Kafka client is proposed again. */
+  static final long RETRY_MS = 250;
+
+  private static final long REFRESH_EVERY_MS = 5_000;
+
+  /** A refresh checks all topics for each consumer group, too costly to run for every new topic. */
+  private static final long REFRESH_PAUSE_MS = 1_000;
+
+  private static final long EXPIRE_EVERY_MS_MAX = 60_000;
+
+  final ShardContext context;
+  final Subscriptions subscriptions = new Subscriptions();
+  final GrpcCoordinator grpc;
+  final KafkaCoordinator kafka;
+
+  /** The bytes of members that are not stored yet, for all coordinators. */
+  final Slots joining;
+
+  private final Supplier<@Nullable ConsumerGroupMachine> machine;
+  private final Duration retention;
+  private final Latency rebalanceTimes;
+  private final Map<String, Long> rebalancingSinceNanos = new HashMap<>(); // by group
+  private final Timers timers;
+  private final TopicUpdates updates;
+  private final AtomicBoolean topicCheckQueued = new AtomicBoolean();
+
+  /** The metadata of the last refresh. */
+  private MetadataImage refreshed = MetadataImage.EMPTY;
+
+  private long refreshPauseEndMs;
+
+  GroupShard(
+      ShardContext context,
+      Supplier<@Nullable ConsumerGroupMachine> machine,
+      Duration retention,
+      Slots joining,
+      Latency rebalanceTimes) {
+    this.context = context;
+    this.machine = machine;
+    this.retention = retention;
+    this.joining = joining;
+    this.rebalanceTimes = rebalanceTimes;
+    this.refreshPauseEndMs = nowMs();
+    this.timers = context.newTimers();
+    this.updates = new TopicUpdates(context.number(), subscriptions, context.time(), this::propose);
+    this.grpc = new GrpcCoordinator(this);
+    this.kafka = new KafkaCoordinator(this, retention);
+  }
+
+  @Override
+  public void lead() {
+    scheduleExpiry();
+    grpc.lead();
+    kafka.lead();
+    refreshTopics();
+  }
+
+  @Override
+  public void follow() {
+    grpc.follow();
+    kafka.follow();
+    updates.clear();
+    rebalancingSinceNanos.clear();
+  }
+
+  @Override
+  public void applied(Collection<String> names) {
+    grpc.changed(names);
+    names.forEach(kafka::settle);
+    names.forEach(this::measureRebalance);
+  }
+
+  private void measureRebalance(String name) {
+    GroupImage image = image(name);
+    if (image != null && image.isRebalancing()) {
+      rebalancingSinceNanos.putIfAbsent(name, context.time().nanos());
+      return;
+    }
+    Long since = rebalancingSinceNanos.remove(name);
+    if (since != null) {
+      rebalanceTimes.record(context.time().nanos() - since, TimeUnit.NANOSECONDS);
+    }
+  }
+
+  /** Any thread may call this. */
+  void metadataChanged() {
+    if (topicCheckQueued.compareAndSet(false, true)) {
+      context.execute(this::checkTopics);
+    }
+  }
+
+  private void checkTopics() {
+    topicCheckQueued.set(false);
+    if (!metadata().sharesTopics(refreshed)) {
+      Runnable refresh =
+          () -> {
+            refreshPauseEndMs = nowMs() + REFRESH_PAUSE_MS;
+            refreshTopics();
+          };
+      timers.after(Math.max(0, refreshPauseEndMs - nowMs()), "refresh", refresh);
+    }
+  }
+
+  private void refreshTopics() {
+    timers.after(REFRESH_EVERY_MS, "refresh", this::refreshTopics);
+    refreshed = metadata();
+    updates.propose(refreshed, images().values());
+  }
+
+  private void scheduleExpiry() {
+    timers.after(Math.min(retention.toMillis(), EXPIRE_EVERY_MS_MAX), "expire", this::expireUnused);
+  }
+
+  /** Expires consumer groups, and topics in them, that have long been unused. */
+  private void expireUnused() {
+    scheduleExpiry();
+    long beforeMs = context.time().unixMs() - retention.toMillis();
+    MetadataImage now = metadata();
+    // Nobody can commit on a standby, so the time of its groups begins with its promotion.
+    if (context.time().isAgreed()
+        && !now.isStandby()
+        && now.backup().getPromotedUnixMs() < beforeMs) {
+      images().values().forEach(image -> expire(image.state(), beforeMs));
+    }
+  }
+
+  private void expire(ConsumerGroupState group, long beforeMs) {
+    ConsumerGroupCommand command = GroupExpiryRules.command(group, beforeMs);
+    if (command == null) {
+      return;
+    }
+    String name = group.getName();
+    LOG.info("removing expired state consumerGroup={} what={}", name, command.getCommandCase());
+    var unused =
+        propose(name, group.getOwner(), command.toBuilder())
+            .whenComplete(
+                (outcome, fault) -> {
+                  if (fault != null) {
+                    LOG.info("could not expire consumerGroup={}: {}", name, fault.toString());
+                  }
+                });
+  }
+
+  /** The stored groups, by name. Any thread may ask this. */
+  Map<String, GroupImage> images() {
+    ConsumerGroupMachine open = machine.get();
+    return open == null ? Map.of() : open.images();
+  }
+
+  @Nullable GroupImage image(String group) {
+    return images().get(group);
+  }
+
+  /** The stored members, by id. */
+  Map<String, MemberState> members(String group) {
+    GroupImage image = image(group);
+    return image == null ? Map.of() : image.members();
+  }
+
+  long nextBornGeneration() {
+    ConsumerGroupMachine open = machine.get();
+    return open == null ? 1 : open.nextBornGeneration();
+  }
+
+  MetadataImage metadata() {
+    return context.metadata();
+  }
+
+  long generationMin() {
+    return metadata().generationMin(context.number());
+  }
+
+  /** The monotonic clock. */
+  long nowMs() {
+    return context.time().nanos() / 1_000_000;
+  }
+
+  CompletableFuture<ConsumerGroupOutcome> propose(
+      String group, long owner, ConsumerGroupCommand.Builder command) {
+    return propose(command.setGroup(group).setOwner(owner).build());
+  }
+
+  /** Replicates a command. Also fails if the state machine rejects it. */
+  CompletableFuture<ConsumerGroupOutcome> propose(ConsumerGroupCommand command) {
+    int bytes = command.getSerializedSize();
+    return context
+        .propose(command.getOwner(), command.getGroup(), bytes, () -> forLog(command))
+        .thenApply(outcome -> accepted(outcome.getConsumerGroup()));
+  }
+
+  private PartitionCommand.Builder forLog(ConsumerGroupCommand command) {
+    if (command.hasJoin() || command.hasOpen() || command.hasNoteTopics()) {
+      metadata().requireNoStandby(); // Clients may not create or enlarge groups there.
+    }
+    return PartitionCommand.newBuilder()
+        .setConsumerGroup(command.toBuilder().setGenerationMin(generationMin()));
+  }
+
+  private static ConsumerGroupOutcome accepted(ConsumerGroupOutcome outcome) {
+    if (outcome.getError() != ErrorReason.ERROR_REASON_UNSPECIFIED) {
+      throw new FlotillaException(outcome.getError(), outcome.getMessage());
+    }
+    return outcome;
+  }
+
+  CompletableFuture<ConsumerGroupOutcome> remove(
+      String group, MemberState member, RemovalReason why) {
+    ConsumerGroupCommand.Builder command = ConsumerGroupCommand.newBuilder();
+    command.getRemoveBuilder().setMemberId(member.getMemberId()).setReason(why);
+    return propose(group, member.getOwner(), command);
+  }
+
+  static FlotillaException rejection(Throwable fault) {
+    Throwable cause = FlotillaException.unwrap(fault);
+    return cause instanceof FlotillaException known
+        ? known
+        : new FlotillaException(ErrorReason.ERROR_REASON_INTERNAL, String.valueOf(cause));
+  }
+}

@@ -213,7 +213,8 @@ public final class FlotillaNode implements AutoCloseable {
             time,
             Budget::threadNanos,
             images::get,
-            id -> CoordinatorLog.of(partitions.get(id)));
+            id -> CoordinatorLog.of(partitions.get(id)),
+            this::send);
     consumerGroups =
         new GroupCoordinators(
             coordinators, config.groups().offsetRetention(), MetricsSetup.rebalanceTimes(meters));

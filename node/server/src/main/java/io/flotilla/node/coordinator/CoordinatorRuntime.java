@@ -7,6 +7,7 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.partition.PartitionSender;
 import io.flotilla.node.store.Store;
 import io.flotilla.task.Slots;
 import io.flotilla.task.TimedExecutor;
@@ -43,6 +44,7 @@ public final class CoordinatorRuntime implements AutoCloseable {
   final GroupTime time;
   final Supplier<MetadataImage> metadata;
   final RequestScheduler requests;
+  final PartitionSender sender;
   private final Function<PartitionId, @Nullable CoordinatorLog> logs;
   private final List<ShardContext> coordinators = new ArrayList<>(); // by partition number
   private final List<ShardsOfKind<?, ?>> kinds = new ArrayList<>();
@@ -56,11 +58,13 @@ public final class CoordinatorRuntime implements AutoCloseable {
       GroupTime time,
       LongSupplier cpuNanos,
       Supplier<MetadataImage> metadata,
-      Function<PartitionId, @Nullable CoordinatorLog> logs) {
+      Function<PartitionId, @Nullable CoordinatorLog> logs,
+      PartitionSender sender) {
     this.thread = thread;
     this.time = time;
     this.metadata = metadata;
     this.logs = logs;
+    this.sender = sender;
     this.requests = new RequestScheduler(thread, cpuNanos);
     Slots commands = new Slots(CoordinatorQueue.WAITING_BYTES_MAX);
     for (int number = 0; number < Coordinators.COUNT; number++) {

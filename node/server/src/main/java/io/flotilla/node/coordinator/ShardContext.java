@@ -3,10 +3,15 @@ package io.flotilla.node.coordinator;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.partition.PartitionSender;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.PartitionCommand;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +36,9 @@ public final class ShardContext {
   private final CoordinatorRuntime runtime;
   private final int number;
   private final List<Timers> timers = new ArrayList<>();
+
+  /** The shards bound these, since they send only what their rows list as unfinished. */
+  private final Set<CompletableFuture<?>> sends = new LinkedHashSet<>();
 
   /** The leadership that the shards were told of; null on a follower. */
   private volatile @Nullable CoordinatorLog leadership;
@@ -95,6 +103,7 @@ public final class ShardContext {
     if (leads()) {
       leadership = null;
       timers.forEach(Timers::cancelAll);
+      List.copyOf(sends).forEach(send -> send.completeExceptionally(notLeader()));
       shards.forEach(Shard::follow);
     }
   }
@@ -169,5 +178,26 @@ public final class ShardContext {
     Supplier<CompletableFuture<?>> confirm = () -> requireStillLed(since).confirm().get();
     return queue.submit(
         owner, "", 0, () -> confirm.get().thenCompose(done -> serve(owner, false, 0, measured)));
+  }
+
+  /**
+   * Commits commands in other partitions, as {@link PartitionSender#send} does. Nothing remembers
+   * them. So a shard first stores what it will send, and deletes that when it has the outcomes.
+   */
+  public List<CompletableFuture<AppendOutcome>> send(
+      List<PartitionCommand> commands, Duration timeout) {
+    return leads()
+        ? runtime.sender.send(commands, timeout).stream().map(this::whileLeader).toList()
+        : Collections.nCopies(commands.size(), CompletableFuture.failedFuture(notLeader()));
+  }
+
+  private CompletableFuture<AppendOutcome> whileLeader(CompletableFuture<AppendOutcome> sent) {
+    var outcome = sent.whenCompleteAsync((value, fault) -> {}, runtime.thread);
+    sends.add(outcome);
+    return outcome.whenComplete(
+        (value, fault) -> {
+          sends.remove(outcome);
+          sent.cancel(false);
+        });
   }
 }

@@ -15,6 +15,7 @@ import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.TrustedTime;
+import io.flotilla.node.partition.PartitionSender;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
@@ -57,10 +58,11 @@ public final class CoordinatorNode {
   public CoordinatorNode(
       Store store,
       Supplier<MetadataImage> metadata,
-      Function<PartitionId, @Nullable CoordinatorLog> logs) {
+      Function<PartitionId, @Nullable CoordinatorLog> logs,
+      PartitionSender sender) {
     this.store = store;
     var time = new GroupTime(new TrustedTime(1, thread, Map::of), thread);
-    runtime = new CoordinatorRuntime(thread, time, () -> 0, metadata, logs);
+    runtime = new CoordinatorRuntime(thread, time, () -> 0, metadata, logs, sender);
     groups = new GroupCoordinators(runtime, Duration.ofDays(7), (duration, unit) -> {});
   }
 

@@ -27,7 +27,8 @@ abstract class CoordinatorFixture {
   CoordinatorNode node = elected();
 
   private CoordinatorNode elected() {
-    var next = new CoordinatorNode(store, () -> metadata, this::log);
+    var next =
+        new CoordinatorNode(store, () -> metadata, this::log, (commands, timeout) -> List.of());
     next.start();
     leads = true;
     return next;

@@ -1,0 +1,398 @@
+package io.flotilla.node.simulation.coordinator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.collect.LinkedHashMultimap;
+import com.google.common.collect.SetMultimap;
+import com.google.common.collect.Sets;
+import io.flotilla.node.coordinator.CoordinatorLog;
+import io.flotilla.node.coordinator.CoordinatorNode;
+import io.flotilla.node.coordinator.group.MemberLink;
+import io.flotilla.node.coordinator.group.Session;
+import io.flotilla.node.core.group.Groups;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.model.Coordinators;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.store.MemoryStore;
+import io.flotilla.node.store.Store;
+import io.flotilla.proto.internal.v1.OpenSessionResponse;
+import io.flotilla.proto.internal.v1.SessionJoin;
+import io.flotilla.proto.internal.v1.SessionPartition;
+import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.JoinMember;
+import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.Trim;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Three nodes run the coordinators' runtime, with a consumer group and an {@link OutboxShard} in
+ * the same coordinator. Raft is ideal, but a replaced leader learns of that late. Nodes restart,
+ * their threads pause, streams break, and sends and their responses are lost. A seed decides all of
+ * it.
+ */
+final class CoordinatorSimulation {
+  /** A deliberate bug, and the rule that must find it. */
+  enum Mutant {
+    NONE(""),
+    NEW_LEADER_RESUMES_NOTHING("each stored job is delivered"),
+    TERMS_LOOK_ALIKE("with their leadership"),
+    READS_WITHOUT_A_MAJORITY("a confirmed read has all acknowledged jobs");
+
+    final String rule;
+
+    Mutant(String rule) {
+      this.rule = rule;
+    }
+  }
+
+  private static final int STEPS = 1_500;
+  private static final int PARTITIONS = 6;
+  private static final MetadataImage METADATA = CoordinatorNode.topics(1, PARTITIONS, 0);
+
+  /** Not shorter than any pause before a retry, so that their jitter does not change a run. */
+  private static final long TICK_MS = 1_000;
+
+  /** An entry that confirms a read has no command. */
+  private record Entry(
+      Node proposer,
+      long term,
+      @Nullable PartitionCommand command,
+      CompletableFuture<AppendOutcome> outcome) {}
+
+  private record Send(Trim job, CompletableFuture<AppendOutcome> outcome) {}
+
+  private record Read(Set<Long> acknowledged, CompletableFuture<Set<Long>> jobs) {}
+
+  private final Random random;
+  private final Mutant mutant;
+  private final List<Node> nodes = new ArrayList<>();
+  private final List<Member> members = new ArrayList<>();
+  private final List<Entry> log = new ArrayList<>();
+  private final List<Read> reads = new ArrayList<>();
+  private final Map<Long, Long> storedInTerm = new TreeMap<>(); // by job
+  private final Map<Long, Long> deliveredInTerm = new TreeMap<>();
+  private final Set<Long> acknowledged = new TreeSet<>();
+
+  /** The members that were given each partition, in each generation. */
+  private final SetMultimap<String, String> owners = LinkedHashMultimap.create();
+
+  private long term;
+  private int leader;
+  private long lastId;
+
+  CoordinatorSimulation(long seed, Mutant mutant) {
+    this.random = new Random(seed);
+    this.mutant = mutant;
+    for (int i = 0; i < 3; i++) {
+      nodes.add(new Node(new MemoryStore(), 0));
+      members.add(new Member());
+    }
+  }
+
+  /**
+   * Returns the number of jobs that were stored in one term, and first delivered in a later one.
+   */
+  long run() {
+    elect(0);
+    for (int i = 0; i < STEPS; i++) {
+      if (random.nextInt(10) == 0) {
+        fault();
+      } else {
+        step();
+      }
+    }
+    heal();
+    checkJobs();
+    checkMembers();
+    return storedInTerm.entrySet().stream()
+        .filter(job -> !job.getValue().equals(deliveredInTerm.get(job.getKey())))
+        .count();
+  }
+
+  private int someNode() {
+    return random.nextBoolean() ? leader : random.nextInt(nodes.size());
+  }
+
+  private void step() {
+    Node node = nodes.get(someNode());
+    switch (random.nextInt(13)) {
+      case 0 -> {
+        long job = ++lastId;
+        var unused = node.outbox.begin(job).thenRun(() -> acknowledged.add(job));
+      }
+      case 1 -> reads.add(new Read(Set.copyOf(acknowledged), node.outbox.readJobs()));
+      case 2, 3 -> node.deliver(random.nextInt(4) > 0, random.nextInt(4) > 0);
+      case 4, 5 -> members.get(random.nextInt(members.size())).work(node);
+      case 6 -> node.process.thread.pass(TICK_MS);
+      case 7 -> node.resume();
+      case 8, 9 -> node.catchUp();
+      default -> node.commit();
+    }
+  }
+
+  private void fault() {
+    int number = someNode();
+    Node node = nodes.get(number);
+    int member = random.nextInt(members.size());
+    switch (random.nextInt(8)) {
+      case 0 -> {
+        members.stream().filter(one -> node.equals(one.node)).forEach(Member::disconnect);
+        nodes.set(number, new Node(node.store, node.applied));
+      }
+      case 1 -> node.process.thread.pause();
+      case 2 -> members.get(member).disconnect();
+      case 3 -> members.set(member, new Member()).disconnect(); // It dies, and another starts.
+      case 4 -> node.deliver(false, false);
+      default -> elect(number);
+    }
+  }
+
+  private void elect(int number) {
+    Node node = nodes.get(number);
+    node.catchUp();
+    leader = number;
+    node.lead(++term);
+  }
+
+  private void heal() {
+    elect(leader);
+    nodes.stream().filter(node -> node.ledTerm < term).forEach(node -> node.lead(0));
+    for (int second = 0; second < 60; second++) {
+      members.forEach(member -> member.work(nodes.get(leader)));
+      for (Node node : nodes) {
+        node.resume();
+        node.process.thread.pass(TICK_MS);
+        do {
+          node.deliver(true, true);
+          node.commit();
+          node.catchUp();
+        } while (!node.sends.isEmpty() || !node.proposed.isEmpty());
+      }
+    }
+  }
+
+  private void checkJobs() {
+    assertThat(deliveredInTerm.keySet())
+        .as("each stored job is delivered, and no other")
+        .isEqualTo(storedInTerm.keySet())
+        .containsAll(acknowledged);
+    for (Node node : nodes) {
+      assertThat(node.outbox.unfinished()).as("each stored job is delivered, and done").isEmpty();
+    }
+    for (Read read : reads) {
+      if (read.jobs.isDone() && !read.jobs.isCompletedExceptionally()) {
+        assertThat(Sets.difference(read.acknowledged, read.jobs.join()))
+            .as("a confirmed read has all acknowledged jobs")
+            .isEmpty();
+      }
+    }
+  }
+
+  private void checkMembers() {
+    assertThat(owners.asMap().values())
+        .as("a partition has one owner in a generation")
+        .allMatch(ids -> ids.size() == 1);
+    assertThat(nodes.get(leader).process.groups.led().get(0).members().keySet())
+        .as("only living members remain")
+        .containsExactlyInAnyOrderElementsOf(members.stream().map(one -> one.id).toList());
+    assertThat(
+            members.stream()
+                .flatMap(one -> one.partitions.stream())
+                .map(SessionPartition::getPartitionId))
+        .as("they share all partitions")
+        .hasSize(PARTITIONS)
+        .doesNotHaveDuplicates();
+  }
+
+  /** One process of a node. Only its store survives a restart. */
+  private final class Node {
+    final Queue<Entry> proposed = new ArrayDeque<>();
+    final List<Send> sends = new ArrayList<>();
+    final Store store;
+    final CoordinatorNode process;
+    final OutboxShard outbox;
+    int applied;
+    long ledTerm; // as it believes; 0 on a follower
+
+    Node(Store store, int applied) {
+      this.store = store;
+      this.applied = applied;
+      process =
+          new CoordinatorNode(
+              store,
+              () -> METADATA,
+              this::ledLog,
+              (commands, timeout) -> commands.stream().map(this::send).toList());
+      boolean resumes = mutant != Mutant.NEW_LEADER_RESUMES_NOTHING;
+      List<OutboxShard> shards =
+          process.runtime.add(
+              OutboxShard.KIND,
+              (context, jobs) -> new OutboxShard(context, jobs, () -> ledTerm, resumes));
+      outbox = shards.get(Coordinators.of(Groups.GROUP));
+      process.start();
+    }
+
+    @Nullable CoordinatorLog ledLog(PartitionId id) {
+      long shown = mutant == Mutant.TERMS_LOOK_ALIKE ? 1 : ledTerm;
+      return ledTerm == 0 ? null : new CoordinatorLog(id, shown, this::propose, this::confirm);
+    }
+
+    CompletableFuture<?> confirm() {
+      return mutant == Mutant.READS_WITHOUT_A_MAJORITY
+          ? CompletableFuture.completedFuture(true)
+          : propose(null);
+    }
+
+    CompletableFuture<AppendOutcome> propose(@Nullable PartitionCommand command) {
+      Entry entry = new Entry(this, ledTerm, command, new CompletableFuture<>());
+      proposed.add(entry);
+      return entry.outcome;
+    }
+
+    CompletableFuture<AppendOutcome> send(PartitionCommand command) {
+      Send send = new Send(command.getTrim(), new CompletableFuture<>());
+      sends.add(send);
+      return send.outcome;
+    }
+
+    void lead(long newTerm) {
+      ledTerm = newTerm;
+      process.runtime.rolesChanged();
+    }
+
+    void resume() {
+      process.thread.resume();
+      assertThat(sends)
+          .as("sends end with their leadership")
+          .allMatch(send -> send.outcome.isCancelled() || send.job.getTimeUnixMs() == ledTerm);
+    }
+
+    /** Commits its oldest proposal, unless a later term has begun. */
+    void commit() {
+      Entry entry = proposed.poll();
+      if (entry == null) {
+        return;
+      }
+      if (entry.term < term) {
+        entry.outcome.completeExceptionally(FlotillaException.notLeader("replaced", null));
+        return;
+      }
+      log.add(entry);
+      PartitionCommand command = entry.command;
+      if (command != null && command.hasTrim()) {
+        assertThat(command.getTrim().getTimeUnixMs())
+            .as("queued commands end with their leadership")
+            .isEqualTo(term);
+        storedInTerm.putIfAbsent(command.getTrim().getUpToOffset(), term);
+      }
+    }
+
+    void catchUp() {
+      while (applied < log.size()) {
+        Entry entry = log.get(applied++);
+        if (ledTerm != 0 && ledTerm < entry.term) {
+          lead(0);
+        }
+        PartitionCommand command = entry.command;
+        AppendOutcome outcome =
+            command == null ? AppendOutcome.getDefaultInstance() : process.apply(command);
+        if (equals(entry.proposer)) {
+          entry.outcome.complete(outcome);
+        }
+      }
+    }
+
+    void deliver(boolean arrives, boolean answered) {
+      sends.removeIf(send -> send.outcome.isCancelled());
+      if (sends.isEmpty()) {
+        return;
+      }
+      Send send = sends.remove(random.nextInt(sends.size()));
+      if (arrives) {
+        deliveredInTerm.putIfAbsent(send.job.getUpToOffset(), send.job.getTimeUnixMs());
+      }
+      if (arrives && answered) {
+        send.outcome.complete(AppendOutcome.getDefaultInstance());
+      } else {
+        send.outcome.completeExceptionally(new TimeoutException());
+      }
+    }
+  }
+
+  /** A gRPC member. It connects whenever it has no stream, and releases what it is asked to. */
+  private final class Member {
+    final String token = "token-" + ++lastId;
+    String id = "";
+    List<SessionPartition> partitions = List.of();
+    @Nullable Node node; // null without a stream
+    @Nullable Session session;
+    int streams;
+
+    void work(Node reachable) {
+      List<Long> revoked =
+          partitions.stream()
+              .filter(SessionPartition::getRevoking)
+              .map(SessionPartition::getPartitionId)
+              .toList();
+      if (node == null) {
+        var member =
+            JoinMember.newBuilder()
+                .setSessionToken(token)
+                .setSessionTimeoutMs(2_000)
+                .addTopics("t1");
+        var join =
+            SessionJoin.newBuilder()
+                .setGroup(Groups.GROUP)
+                .setFresh(true)
+                .setMember(member.build().toByteString());
+        node = reachable;
+        session = reachable.process.groups.open(join.build(), new Link());
+      } else if (session != null && !revoked.isEmpty()) {
+        session.release(revoked);
+      }
+    }
+
+    void disconnect() {
+      streams++;
+      node = null;
+      partitions = List.of();
+      if (session != null) {
+        session.close();
+      }
+    }
+
+    /** Ignores what arrives after its stream has broken. */
+    private final class Link implements MemberLink {
+      final int stream = streams;
+
+      @Override
+      public void send(OpenSessionResponse news) {
+        if (stream == streams) {
+          id = news.hasJoined() ? news.getJoined().getMemberId() : id;
+          partitions = news.getAssignment().getPartitionsList();
+          partitions.forEach(
+              one -> owners.put(one.getPartitionId() + "@" + one.getGeneration(), id));
+        }
+      }
+
+      @Override
+      public void end(FlotillaException why) {
+        if (stream == streams) {
+          disconnect();
+        }
+      }
+    }
+  }
+}

@@ -6,7 +6,7 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.cli.bench.Payloads;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.log.LogReader;
-import io.flotilla.node.core.log.PartitionRaftGroupMachine;
+import io.flotilla.node.core.machine.PartitionRaftGroupMachine;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.node.store.rocks.RocksSettings;

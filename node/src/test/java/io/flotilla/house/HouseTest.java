@@ -17,12 +17,14 @@ import com.tngtech.archunit.junit.ArchTests;
  * 5  broker                               → membership, router, partition, controller, coordinator
  * 4  membership | backup                  → router; backup also → backup.save, backup.restore
  * 4  router                               → partition, controller, raft
+ * 4  cleanup                              → partition
  * 3  queue                                → core; no threads, no clocks, no Raft
  * 3  coordinator.group → coordinator      → partition; no threads or clocks of their own
  * 3  partition | controller               → raft, core images and readers, store
  * 3  backup.save | backup.restore         → backup.format → core, bucket; no threads, no Raft
  * 2  raft                                 → .election, .disk → .ratis → .interceptor → .group
  * 2  raft and the packages in it          → core, store
+ * 1  core.machine                         → core.offsets, .work, .schedule, .backup → core.log
  * 1  core.log | core.metadata | core.group → store, batch, model
  * 0  store, model, config, disk, metrics, security, trace, budget, net, bucket
  * 0  io.flotilla.task; of the client: batch, certs, retry

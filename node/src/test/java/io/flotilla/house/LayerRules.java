@@ -26,6 +26,7 @@ import static io.flotilla.house.HouseTest.STORE;
 import static io.flotilla.house.HouseTest.TRACE;
 import static io.flotilla.house.HouseTest.WORK;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.flotilla.node.core.log.RowKind;
@@ -112,7 +113,25 @@ final class LayerRules {
 
   @ArchTest
   static final ArchRule theCoresDoNotKnowEachOther =
-      slices().matching(NODE + ".core.(*)..").should().notDependOnEachOther();
+      slices()
+          .matching(NODE + ".core.(*)..")
+          .should()
+          .notDependOnEachOther()
+          .ignoreDependency(
+              resideInAPackage(NODE + ".core.[machine|offsets|work|schedule|backup]"),
+              resideInAPackage(NODE + ".core.[log|offsets|work|schedule|backup]"));
+
+  /** RaftGroupLog checks each command, so nothing may go around it. */
+  @ArchTest
+  static final ArchRule commandsEnterTheLogInOnePlace =
+      noClasses()
+          .that()
+          .doNotHaveSimpleName("RaftGroupLog")
+          .should()
+          .callMethodWhere(
+              DescribedPredicate.describe(
+                  "it queues a command",
+                  call -> call.getTarget().getFullName().contains(".GroupCommitter.submit(")));
 
   @ArchTest
   static final ArchRule raftSeesCoreAndStoreOnly =

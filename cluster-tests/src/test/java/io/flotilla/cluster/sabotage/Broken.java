@@ -1,7 +1,7 @@
 package io.flotilla.cluster.sabotage;
 
 import io.flotilla.node.core.log.KeyPrefix;
-import io.flotilla.node.core.log.OffsetRows;
+import io.flotilla.node.core.offsets.OffsetRows;
 import io.flotilla.node.partition.Appended;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.store.WriteBatch;

@@ -4,7 +4,7 @@ import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.EvictedPart;
 import io.flotilla.node.core.log.LogReader;
-import io.flotilla.node.core.log.LogReplay;
+import io.flotilla.node.core.machine.LogReplay;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.MetadataMachine;
 import io.flotilla.node.core.metadata.TopicInfo;

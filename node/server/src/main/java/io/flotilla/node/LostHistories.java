@@ -5,7 +5,7 @@ import io.flotilla.batch.BatchOffsets;
 import io.flotilla.fsync.DurableFiles;
 import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.LogReader;
-import io.flotilla.node.core.log.LogReplay;
+import io.flotilla.node.core.machine.LogReplay;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.model.LogBounds;

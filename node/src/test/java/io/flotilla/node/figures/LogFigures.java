@@ -7,7 +7,7 @@ import io.flotilla.cli.bench.Percentiles;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.log.LogReader;
-import io.flotilla.node.core.log.PartitionRaftGroupMachine;
+import io.flotilla.node.core.machine.PartitionRaftGroupMachine;
 import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Store;

@@ -2,7 +2,7 @@ package io.flotilla.node.coordinator;
 
 import io.flotilla.node.core.ShardMachine;
 import io.flotilla.node.core.log.KeyPrefix;
-import io.flotilla.node.core.log.ShardMachines;
+import io.flotilla.node.core.machine.ShardMachines;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.Coordinators;

@@ -1,6 +1,6 @@
 package io.flotilla.node.observe;
 
-import io.flotilla.node.core.log.WorkRows;
+import io.flotilla.node.core.work.WorkRows;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Lag;
 import io.flotilla.node.model.PartitionId;

@@ -3,7 +3,7 @@ package io.flotilla.node.partition;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.flotilla.node.core.log.CommandKind;
+import io.flotilla.node.core.machine.CommandKind;
 import io.flotilla.node.metrics.TrafficMeters;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Time;

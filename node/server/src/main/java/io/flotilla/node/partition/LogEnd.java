@@ -1,7 +1,7 @@
 package io.flotilla.node.partition;
 
 import io.flotilla.node.core.log.LogReader;
-import io.flotilla.node.core.log.ScheduleRows;
+import io.flotilla.node.core.schedule.ScheduleRows;
 import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.PartitionId;
 

@@ -4,12 +4,12 @@ import static java.util.Objects.requireNonNull;
 
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
-import io.flotilla.node.core.log.CommandKind;
 import io.flotilla.node.core.log.EvictedPart;
 import io.flotilla.node.core.log.Histories;
 import io.flotilla.node.core.log.LogDigest;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.TimeHit;
+import io.flotilla.node.core.machine.CommandKind;
 import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.metrics.TopicTraffic;
 import io.flotilla.node.model.FlotillaException;

@@ -2,7 +2,7 @@ package io.flotilla.node.partition;
 
 import static java.util.Objects.requireNonNull;
 
-import io.flotilla.node.core.log.CommandKind;
+import io.flotilla.node.core.machine.CommandKind;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.disk.FullDisks;

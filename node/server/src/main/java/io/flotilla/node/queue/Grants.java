@@ -2,7 +2,7 @@ package io.flotilla.node.queue;
 
 import static java.util.Objects.requireNonNull;
 
-import io.flotilla.node.core.log.WorkChanges;
+import io.flotilla.node.core.work.WorkChanges;
 import io.flotilla.proto.internal.v1.GrantedEvent;
 import io.flotilla.proto.internal.v1.Take;
 import io.flotilla.proto.state.v1.Attempts;

@@ -1,6 +1,6 @@
 package io.flotilla.node.queue;
 
-import io.flotilla.node.core.log.WorkChanges;
+import io.flotilla.node.core.work.WorkChanges;
 import io.flotilla.proto.state.v1.OffsetRange;
 import io.flotilla.proto.types.v1.Event;
 import java.util.ArrayList;

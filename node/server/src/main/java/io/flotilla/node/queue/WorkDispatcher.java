@@ -3,7 +3,7 @@ package io.flotilla.node.queue;
 import static java.util.Objects.requireNonNull;
 
 import io.flotilla.batch.BatchLimits;
-import io.flotilla.node.core.log.WorkChanges;
+import io.flotilla.node.core.work.WorkChanges;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.Attach;
 import io.flotilla.proto.internal.v1.LeaseEventsRequest;

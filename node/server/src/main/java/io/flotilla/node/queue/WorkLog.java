@@ -1,6 +1,6 @@
 package io.flotilla.node.queue;
 
-import io.flotilla.node.core.log.WorkRows;
+import io.flotilla.node.core.work.WorkRows;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.types.v1.StoredBatch;

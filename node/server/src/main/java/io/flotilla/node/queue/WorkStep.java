@@ -1,6 +1,6 @@
 package io.flotilla.node.queue;
 
-import io.flotilla.node.core.log.WorkRows;
+import io.flotilla.node.core.work.WorkRows;
 import io.flotilla.proto.internal.v1.LeaseEventsResponse;
 import io.flotilla.proto.internal.v1.Offer;
 import io.flotilla.proto.state.v1.Attempts;

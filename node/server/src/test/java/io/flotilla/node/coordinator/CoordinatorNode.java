@@ -7,7 +7,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.coordinator.group.GroupCoordinators;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
-import io.flotilla.node.core.log.PartitionRaftGroupMachine;
+import io.flotilla.node.core.machine.PartitionRaftGroupMachine;
 import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.ProducerImage;

@@ -14,7 +14,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.collect.Sets;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.TextFormat;
-import io.flotilla.node.core.log.CommandKind;
+import io.flotilla.node.core.machine.CommandKind;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;

@@ -11,7 +11,7 @@ import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.log.LogListener;
-import io.flotilla.node.core.log.PartitionRaftGroupMachine;
+import io.flotilla.node.core.machine.PartitionRaftGroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;

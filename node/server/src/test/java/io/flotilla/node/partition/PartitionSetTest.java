@@ -4,6 +4,7 @@ import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.node.cleanup.LogCleaner;
 import io.flotilla.node.core.StoreRows;
 import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.metadata.MetadataImage;

@@ -13,7 +13,7 @@ import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.log.LogReader;
-import io.flotilla.node.core.log.PartitionRaftGroupMachine;
+import io.flotilla.node.core.machine.PartitionRaftGroupMachine;
 import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.MetadataMachine;

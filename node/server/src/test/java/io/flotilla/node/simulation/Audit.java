@@ -3,7 +3,7 @@ package io.flotilla.node.simulation;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.core.log.LogReader;
-import io.flotilla.node.core.log.OffsetRows;
+import io.flotilla.node.core.offsets.OffsetRows;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Keys;

@@ -6,7 +6,7 @@ import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.core.log.LogReader;
-import io.flotilla.node.core.log.OffsetRows;
+import io.flotilla.node.core.offsets.OffsetRows;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.raft.RebuildSteps;
 import io.flotilla.node.raft.disk.AppliedRow;

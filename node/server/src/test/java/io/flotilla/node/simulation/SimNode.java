@@ -9,7 +9,7 @@ import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.core.log.LogStaging;
-import io.flotilla.node.core.log.PartitionRaftGroupMachine;
+import io.flotilla.node.core.machine.PartitionRaftGroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.MetadataMachine;

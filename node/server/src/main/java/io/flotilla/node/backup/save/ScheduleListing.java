@@ -1,6 +1,7 @@
 package io.flotilla.node.backup.save;
 
 import io.flotilla.node.core.log.LogReader;
+import io.flotilla.node.core.schedule.ScheduleRows;
 import io.flotilla.proto.state.v1.ImportScheduled;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.ScheduleState;
@@ -38,7 +39,7 @@ record ScheduleListing(long number, ScheduleState since, @Nullable PartitionStat
         number == 0
             || now.getDiscards() != since.getDiscards()
             || now.getForgottenNumber() > since.getMark().getLastNumber();
-    ImportScheduled page = reader.scheduled().page(now, again ? 0 : number, bytesMax);
+    ImportScheduled page = ScheduleRows.of(reader).page(now, again ? 0 : number, bytesMax);
     boolean whole = page.getLastNumber() == now.getMark().getLastNumber();
     var listing = new ScheduleListing(page.getLastNumber(), again || whole ? now : since, null);
     return new Step(page, listing.at(state));

@@ -5,7 +5,7 @@ import io.flotilla.node.broker.request.Messages;
 import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
-import io.flotilla.node.core.log.CommandKind;
+import io.flotilla.node.core.machine.CommandKind;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.Router;

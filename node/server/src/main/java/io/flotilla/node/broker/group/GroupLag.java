@@ -2,9 +2,9 @@ package io.flotilla.node.broker.group;
 
 import io.flotilla.node.broker.request.Messages;
 import io.flotilla.node.core.group.Discovery;
-import io.flotilla.node.core.log.WorkRows;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.core.work.WorkRows;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.OffsetSnapshot;
 import io.flotilla.proto.state.v1.ConsumerGroupState;

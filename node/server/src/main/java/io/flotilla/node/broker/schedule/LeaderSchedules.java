@@ -7,8 +7,8 @@ import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_SCHEDULE_LIMIT
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.broker.request.RequestContext;
-import io.flotilla.node.core.log.ScheduleChanges;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.core.schedule.ScheduleChanges;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.Router;

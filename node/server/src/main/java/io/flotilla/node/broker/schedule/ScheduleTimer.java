@@ -1,8 +1,8 @@
 package io.flotilla.node.broker.schedule;
 
-import io.flotilla.node.core.log.ScheduleChanges;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.core.schedule.ScheduleChanges;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.PartitionSet;

@@ -8,6 +8,7 @@ import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.Retrying;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.core.schedule.ScheduleRows;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
@@ -201,13 +202,13 @@ record ScheduledPage(ScheduledPosition after, int size, PageToken tokens) {
   private static void waiting(
       Partition partition, ScheduledPlace from, Predicate<ScheduledPlace> visitor) {
     partition.gate().requireReadable();
-    partition.rows().scheduled().waiting(ScheduleTimer.state(partition), from, visitor);
+    ScheduleRows.of(partition.rows()).waiting(ScheduleTimer.state(partition), from, visitor);
     partition.requireOpen();
   }
 
   /** The row of a waiting event; null if it was published or cancelled meanwhile. */
   private static @Nullable ScheduledRow row(Partition partition, long number) {
-    ScheduledRow row = partition.rows().scheduled().row(number);
+    ScheduledRow row = ScheduleRows.of(partition.rows()).row(number);
     partition.requireOpen();
     return row;
   }

@@ -5,7 +5,7 @@ import io.flotilla.node.broker.stream.AdmittedStream;
 import io.flotilla.node.broker.stream.RequestStream;
 import io.flotilla.node.budget.Budget;
 import io.flotilla.node.coordinator.GroupTime;
-import io.flotilla.node.core.log.WorkChanges;
+import io.flotilla.node.core.work.WorkChanges;
 import io.flotilla.node.model.Owners;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.proto.internal.v1.LeaseEventsRequest;

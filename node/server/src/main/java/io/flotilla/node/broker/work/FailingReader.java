@@ -6,7 +6,7 @@ import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.broker.request.RequestContext;
-import io.flotilla.node.core.log.WorkRows;
+import io.flotilla.node.core.work.WorkRows;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Isolation;
 import io.flotilla.node.partition.Partition;

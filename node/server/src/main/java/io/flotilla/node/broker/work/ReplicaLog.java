@@ -1,7 +1,7 @@
 package io.flotilla.node.broker.work;
 
-import io.flotilla.node.core.log.WorkRows;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.core.work.WorkRows;
 import io.flotilla.node.model.Isolation;
 import io.flotilla.node.partition.LogCursor;
 import io.flotilla.node.partition.Partition;

@@ -11,21 +11,21 @@ import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
 
 /** Checks only what the log itself relies on. The proposer has validated the batches. Pure. */
-final class BatchChecks {
+public final class BatchChecks {
 
   /** Leaves room, so that no later offset overflows. */
-  static final long OFFSET_MAX = 1L << 62;
+  public static final long OFFSET_MAX = 1L << 62;
 
   private BatchChecks() {}
 
-  static boolean isWellFormed(AppendBatch append) {
+  public static boolean isWellFormed(AppendBatch append) {
     return isWellFormed(append.getBatch())
         && append.getProducerId() >= 0
         && append.getProducerEpoch() >= 0
         && append.getFirstSequence() >= Sequences.NONE;
   }
 
-  static boolean isWellFormed(EventBatch batch) {
+  public static boolean isWellFormed(EventBatch batch) {
     return batch.getEventCount() > 0
         && batch.getMaxTimestampUnixMs() >= 0
         && batch.getMaxTimestampUnixMs() <= BatchLimits.TIMESTAMP_MS_MAX;

@@ -54,12 +54,12 @@ public final class CarriedPartitions {
     return Keys.of(group + 1);
   }
 
-  static void add(long group, PartitionId partition, WriteBatch batch) {
+  public static void add(long group, PartitionId partition, WriteBatch batch) {
     batch.put(Table.CARRIED, Keys.of(group, partition.toLong()), NOTHING);
   }
 
   /** Deletes a partition when its group applies a drop command. A staged copy is kept. */
-  static void drop(long group, PartitionId partition, WriteBatch batch) {
+  public static void drop(long group, PartitionId partition, WriteBatch batch) {
     KeyPrefix.of(batch, partition).clear(batch);
     batch.delete(Table.PLACES, Keys.of(partition.toLong()));
     batch.delete(Table.CARRIED, Keys.of(group, partition.toLong()));

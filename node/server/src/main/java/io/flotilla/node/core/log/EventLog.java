@@ -59,7 +59,7 @@ public final class EventLog {
     this.producers = producers;
   }
 
-  static EventLog open(View view, PartitionId partition) {
+  public static EventLog open(View view, PartitionId partition) {
     KeyPrefix prefix = KeyPrefix.of(view, partition);
     EventLog log =
         new EventLog(prefix, new LogReader(view, partition).state(), Producers.open(view, prefix));
@@ -133,7 +133,7 @@ public final class EventLog {
   }
 
   /** Adds batches of a backup, with their offsets and times. */
-  AppendOutcome importBatches(ImportBatches command, WriteBatch batch) {
+  public AppendOutcome importBatches(ImportBatches command, WriteBatch batch) {
     ErrorReason error =
         mayImport(batch)
             ? BatchChecks.check(command, histories())
@@ -262,7 +262,7 @@ public final class EventLog {
   }
 
   /** Returns the rows appended since the last call. Returns none for a compacted log. */
-  List<byte[]> takeAppended() {
+  public List<byte[]> takeAppended() {
     List<byte[]> taken = appended;
     appended = new ArrayList<>();
     // The same entry may have appended and compacted.
@@ -270,7 +270,7 @@ public final class EventLog {
   }
 
   /** Requests that the store reclaim the space of deleted rows. Call after commit. */
-  void reclaim(Store store) {
+  public void reclaim(Store store) {
     if (bytesToReclaim > 0) {
       long kept = LogPrefix.firstKept(store, prefix, EvictedPart.localStart(state));
       long to = Math.max(kept, reclaimTo);
@@ -284,7 +284,7 @@ public final class EventLog {
    * Advances the log start, and deletes the batches that are entirely below it. The batch that
    * contains the log start is kept. Also resets the last append time if it is in the future.
    */
-  AppendOutcome trim(Trim command, WriteBatch batch) {
+  public AppendOutcome trim(Trim command, WriteBatch batch) {
     long upTo = command.getUpToOffset();
     if (command.getTimeUnixMs() > 0 && state.getLastAppendTimeUnixMs() > command.getTimeUnixMs()) {
       put(ArrivalTime.takeBack(command.getTimeUnixMs(), state), batch);

@@ -13,7 +13,7 @@ import java.util.zip.CRC32C;
  * first offset, and the length and CRC-32C of the stored bytes. That is one SHA-256 block, whatever
  * the batch's size. Thread-safe.
  */
-final class HashChain {
+public final class HashChain {
 
   static final int BYTES = 32;
 
@@ -40,7 +40,7 @@ final class HashChain {
     return ByteString.copyFrom(DIGEST.get().digest(link.array()));
   }
 
-  static MessageDigest sha256() {
+  public static MessageDigest sha256() {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {

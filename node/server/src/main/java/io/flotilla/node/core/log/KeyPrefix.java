@@ -79,7 +79,7 @@ public record KeyPrefix(long number, long events) {
   }
 
   /** Builds a row's key from this prefix and the rest of the key. */
-  byte[] key(byte[] rest) {
+  public byte[] key(byte[] rest) {
     return ByteBuffer.allocate(Long.BYTES + rest.length).putLong(number).put(rest).array();
   }
 

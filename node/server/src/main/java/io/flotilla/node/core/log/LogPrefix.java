@@ -13,7 +13,7 @@ import io.flotilla.proto.state.v1.Segment;
  * The batches at the start of a log that a trim or an eviction removes. Only a trim removes their
  * index rows. Confined to the apply thread.
  */
-record LogPrefix(KeyPrefix prefix, PartitionState state, WriteBatch batch) {
+public record LogPrefix(KeyPrefix prefix, PartitionState state, WriteBatch batch) {
 
   /** The start of the last batch that begins at or before the offset; else the offset itself. */
   static long firstKept(View view, KeyPrefix prefix, long offset) {
@@ -31,7 +31,7 @@ record LogPrefix(KeyPrefix prefix, PartitionState state, WriteBatch batch) {
   }
 
   /** Deletes the rows from the local start to a segment's end. Returns their size. */
-  long evict(long end) {
+  public long evict(long end) {
     long from = firstKept(batch, prefix, EvictedPart.localStart(state));
     long bytes = bytesBelow(from, end) - bytesBelowLocalRows();
     batch.deleteRange(Table.EVENTS, prefix.eventKey(from), prefix.eventKey(end));
@@ -39,7 +39,7 @@ record LogPrefix(KeyPrefix prefix, PartitionState state, WriteBatch batch) {
   }
 
   /** Deletes the index rows between two results of {@link #firstKept}. */
-  void removeIndex(long from, long to) {
+  public void removeIndex(long from, long to) {
     if (from < to) {
       long id = prefix.number();
       batch.deleteRange(Table.MARKS, Keys.of(id, firstMark(from)), Keys.of(id, to));

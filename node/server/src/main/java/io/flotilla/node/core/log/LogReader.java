@@ -62,9 +62,13 @@ public final class LogReader {
     return new LogReader(view, prefix, blocks);
   }
 
-  /** The partition's scheduled events. */
-  public ScheduleRows scheduled() {
-    return new ScheduleRows(view, prefix);
+  /** The store, or the snapshot of it, that this reads. */
+  public View view() {
+    return view;
+  }
+
+  public KeyPrefix prefix() {
+    return prefix;
   }
 
   /** The partition's state; that of an empty log if nothing was appended yet. */

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record SegmentRows(View view, KeyPrefix prefix) {
 
-  static byte[] key(KeyPrefix prefix, long firstOffset) {
+  public static byte[] key(KeyPrefix prefix, long firstOffset) {
     return Keys.of(prefix.number(), firstOffset);
   }
 

@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
  * may also number its events per topic instead of per partition. Each partition then sees gaps, and
  * the producer has only one request in flight.
  */
-final class Sequences {
+public final class Sequences {
 
   /** How many batches are remembered per producer: as many as it may have in flight. */
   static final int BATCHES_KEPT = 5;
 
   /** A batch without a sequence: no duplicate detection. */
-  static final int NONE = -1;
+  public static final int NONE = -1;
 
   private static final int HALF_RANGE = 1 << 30;
 

@@ -1,7 +1,7 @@
 package io.flotilla.node.core.group;
 
 import io.flotilla.node.core.Applied;
-import io.flotilla.node.core.log.ShardMachines;
+import io.flotilla.node.core.machine.ShardMachines;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.MemoryStore;
 import io.flotilla.node.store.Store;

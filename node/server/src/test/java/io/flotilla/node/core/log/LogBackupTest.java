@@ -31,7 +31,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** What a log accepts of the backup and of a restore. A rejected command writes nothing. */
-class LogBackupTest {
+public class LogBackupTest {
   private final Machine machine = new Machine();
 
   private static PartitionCommand.Builder command() {
@@ -62,7 +62,7 @@ class LogBackupTest {
   }
 
   /** Imports one event for each offset. */
-  static PartitionCommand.Builder batches(long from, long end, long... offsets) {
+  public static PartitionCommand.Builder batches(long from, long end, long... offsets) {
     ImportBatches.Builder batches =
         ImportBatches.newBuilder().setFromOffset(from).setEndOffset(end);
     for (long offset : offsets) {

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.core.Seeds;
 import io.flotilla.node.core.StoreRows;
+import io.flotilla.node.core.offsets.CommittedOffsetsTest;
+import io.flotilla.node.core.work.WorkChangesTest;
 import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Table;

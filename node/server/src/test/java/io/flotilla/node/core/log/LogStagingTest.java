@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.node.core.StoreRows;
+import io.flotilla.node.core.work.WorkChangesTest;
+import io.flotilla.node.core.work.WorkRows;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.model.PartitionId;

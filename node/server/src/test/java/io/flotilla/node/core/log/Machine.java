@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.group.Groups;
+import io.flotilla.node.core.machine.PartitionRaftGroupMachine;
 import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.MemoryStore;
@@ -32,27 +33,27 @@ import java.util.zip.CRC32C;
  */
 public final class Machine {
 
-  static final PartitionId P0 = new PartitionId(7, 0);
-  static final PartitionId P1 = new PartitionId(7, 1);
+  public static final PartitionId P0 = new PartitionId(7, 0);
+  public static final PartitionId P1 = new PartitionId(7, 1);
 
   final List<String> heard = new ArrayList<>();
 
   /** Records the rows that readers may get from memory, and when they are invalidated. */
   final List<String> announced = new ArrayList<>();
 
-  final Store store;
+  public final Store store;
   private PartitionRaftGroupMachine machine;
   private long index;
-  long timeMs = 1_000_000;
+  public long timeMs = 1_000_000;
 
   /** The size of the last entry's write. */
-  long writtenBytes;
+  public long writtenBytes;
 
-  Machine() {
+  public Machine() {
     this(new MemoryStore());
   }
 
-  Machine(Store store) {
+  public Machine(Store store) {
     this.store = store;
     this.machine = open();
   }
@@ -82,21 +83,21 @@ public final class Machine {
   }
 
   /** Discards all in-memory state. */
-  void reopen() {
+  public void reopen() {
     machine = open();
   }
 
   /** The bytes of heap that this process uses after a garbage collection. */
-  static long liveHeap() {
+  public static long liveHeap() {
     ManagementFactory.getMemoryMXBean().gc();
     return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 
-  LogReader reader(PartitionId partition) {
+  public LogReader reader(PartitionId partition) {
     return new LogReader(store, partition);
   }
 
-  RaftGroupOutcome apply(RaftGroupCommand command) {
+  public RaftGroupOutcome apply(RaftGroupCommand command) {
     try (WriteBatch batch = store.newBatch()) {
       ByteString outcome = machine.apply(new Applied(1, ++index), command.toByteString(), batch);
       writtenBytes = batch.bytes();
@@ -108,15 +109,15 @@ public final class Machine {
     }
   }
 
-  AppendOutcome append(PartitionId partition, AppendBatch append) {
+  public AppendOutcome append(PartitionId partition, AppendBatch append) {
     return apply(command(timeMs, of(partition, append))).getOutcomes(0);
   }
 
-  AppendOutcome trim(PartitionId partition, long upTo) {
+  public AppendOutcome trim(PartitionId partition, long upTo) {
     return apply(command(timeMs, trimOf(partition, upTo))).getOutcomes(0);
   }
 
-  void drop(PartitionId partition) {
+  public void drop(PartitionId partition) {
     apply(command(timeMs, dropOf(partition)));
   }
 

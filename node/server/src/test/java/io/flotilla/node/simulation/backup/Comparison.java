@@ -6,7 +6,7 @@ import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.core.log.LogReader;
-import io.flotilla.node.core.log.OffsetRows;
+import io.flotilla.node.core.offsets.OffsetRows;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.PartitionState;

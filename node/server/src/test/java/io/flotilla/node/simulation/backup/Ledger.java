@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.flotilla.node.backup.format.PointName;
 import io.flotilla.node.core.log.Histories;
-import io.flotilla.node.core.log.OffsetRows;
+import io.flotilla.node.core.offsets.OffsetRows;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.PartitionState;

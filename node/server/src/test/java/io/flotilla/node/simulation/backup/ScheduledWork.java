@@ -4,8 +4,9 @@ import com.google.protobuf.ByteString;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.core.log.LogReader;
-import io.flotilla.node.core.log.ScheduleChanges;
-import io.flotilla.node.core.log.ScheduledName;
+import io.flotilla.node.core.schedule.ScheduleChanges;
+import io.flotilla.node.core.schedule.ScheduleRows;
+import io.flotilla.node.core.schedule.ScheduledName;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.PartitionCommand;
@@ -80,7 +81,7 @@ record ScheduledWork(World world, SimCluster cluster) {
     PartitionState state = restored.state();
     List<Event> published = all.stream().map(Ledger.Stored::event).toList();
     for (ScheduledRow row :
-        restored.scheduled().page(state.getSchedule(), 0, Integer.MAX_VALUE).getRowsList()) {
+        ScheduleRows.of(restored).page(state.getSchedule(), 0, Integer.MAX_VALUE).getRowsList()) {
       Invariant.SCHEDULED_ONCE.require(
           row.hasBatch()
               ? !published.containsAll(events(row.getBatch()))

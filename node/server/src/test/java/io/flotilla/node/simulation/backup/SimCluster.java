@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.Machine;
-import io.flotilla.node.core.log.PartitionRaftGroupMachine;
+import io.flotilla.node.core.machine.PartitionRaftGroupMachine;
 import io.flotilla.node.core.metadata.Metadata;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.MetadataMachine;

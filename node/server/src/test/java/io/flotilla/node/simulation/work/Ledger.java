@@ -8,7 +8,7 @@ import static io.flotilla.node.simulation.work.Invariant.LEASES_HOLD;
 import static io.flotilla.node.simulation.work.Invariant.NOTHING_IS_LOST;
 import static java.util.Objects.requireNonNull;
 
-import io.flotilla.node.core.log.WorkRows;
+import io.flotilla.node.core.work.WorkRows;
 import io.flotilla.node.queue.AckId;
 import io.flotilla.proto.internal.v1.Answer;
 import io.flotilla.proto.internal.v1.AnswerKind;

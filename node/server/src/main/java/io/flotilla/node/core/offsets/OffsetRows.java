@@ -1,6 +1,7 @@
-package io.flotilla.node.core.log;
+package io.flotilla.node.core.offsets;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;

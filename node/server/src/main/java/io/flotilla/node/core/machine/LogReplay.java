@@ -1,7 +1,11 @@
-package io.flotilla.node.core.log;
+package io.flotilla.node.core.machine;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.node.core.log.ApplyContext;
+import io.flotilla.node.core.log.BatchRows;
+import io.flotilla.node.core.log.EventLog;
+import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.OverlayBatch;
 import io.flotilla.node.store.Table;

@@ -1,5 +1,10 @@
-package io.flotilla.node.core.log;
+package io.flotilla.node.core.offsets;
 
+import io.flotilla.node.core.log.ApplyContext;
+import io.flotilla.node.core.log.EventLog;
+import io.flotilla.node.core.log.KeyPrefix;
+import io.flotilla.node.core.work.WorkChanges;
+import io.flotilla.node.core.work.WorkRows;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Owners;
 import io.flotilla.node.store.Table;
@@ -29,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * reassigned. Within a generation, a late commit does not undo a newer one of the same committer. A
  * rejected command writes nothing.
  */
-final class CommittedOffsetTable {
+public final class CommittedOffsetTable {
 
   /** The maximum number of consumer groups with a committed offset in one partition. */
   static final int COUNT_MAX = 10_000;
@@ -49,7 +54,7 @@ final class CommittedOffsetTable {
   }
 
   /** Applies a claim, a commit, a reset, a deletion, or a change of a work group. */
-  static AppendOutcome change(ApplyContext at, PartitionCommand change) {
+  public static AppendOutcome change(ApplyContext at, PartitionCommand change) {
     OffsetCommand command = change.getCommittedOffset();
     EventLog log = at.log();
     if (!log.histories()
@@ -68,7 +73,7 @@ final class CommittedOffsetTable {
   }
 
   /** Sets committed offsets of a backup. */
-  static AppendOutcome restore(ApplyContext at, PartitionCommand command) {
+  public static AppendOutcome restore(ApplyContext at, PartitionCommand command) {
     ErrorReason error =
         at.log().mayImport(at.batch())
             ? of(at).replace(command.getImportOffsets(), at.timeMs(), at.version(), at.batch())

@@ -1,9 +1,11 @@
-package io.flotilla.node.core.log;
+package io.flotilla.node.core.work;
 
 import static io.flotilla.node.core.log.RowKind.WORK;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
+import io.flotilla.node.core.log.KeyPrefix;
+import io.flotilla.node.core.log.RowKind;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
@@ -43,7 +45,7 @@ public final class WorkRows {
     this(view, KeyPrefix.of(view, partition), group);
   }
 
-  WorkRows(View view, KeyPrefix prefix, String group) {
+  public WorkRows(View view, KeyPrefix prefix, String group) {
     this.view = view;
     this.prefix = prefix;
     this.name = group.getBytes(StandardCharsets.UTF_8);
@@ -169,7 +171,7 @@ public final class WorkRows {
   }
 
   /** Deletes all rows of the group. */
-  void clear(WriteBatch batch) {
+  public void clear(WriteBatch batch) {
     batch.deleteRange(WORK.table(), key(BLOCKS, 0), key(ATTEMPTS + 1, 0));
   }
 }

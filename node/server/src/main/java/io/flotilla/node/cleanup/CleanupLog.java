@@ -1,4 +1,4 @@
-package io.flotilla.node.partition;
+package io.flotilla.node.cleanup;
 
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.task.TaskThread;

@@ -1,4 +1,4 @@
-package io.flotilla.node.core.log;
+package io.flotilla.node.core.schedule;
 
 import static io.flotilla.node.core.log.RowKind.SCHEDULED_BY_DUE_TIME;
 import static io.flotilla.node.core.log.RowKind.SCHEDULED_BY_EXPIRY;
@@ -13,6 +13,12 @@ import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_SCHEDULE_LIMIT
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_SEQUENCE_GAP;
 
 import io.flotilla.batch.BatchLimits;
+import io.flotilla.node.core.log.ApplyContext;
+import io.flotilla.node.core.log.BatchChecks;
+import io.flotilla.node.core.log.EventLog;
+import io.flotilla.node.core.log.KeyPrefix;
+import io.flotilla.node.core.log.RowKind;
+import io.flotilla.node.core.log.Sequences;
 import io.flotilla.node.model.Owners;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AddScheduled;
@@ -88,7 +94,7 @@ public final class ScheduleChanges {
   }
 
   /** Applies a command that schedules, cancels, publishes or imports scheduled events. */
-  static AppendOutcome change(ApplyContext at, PartitionCommand command) {
+  public static AppendOutcome change(ApplyContext at, PartitionCommand command) {
     EventLog log = at.log();
     if (command.hasPublishDue() && at.work().publishedBytes >= ENTRY_BYTES_MAX) {
       return AppendOutcome.newBuilder().setMore(true).build();

@@ -1,10 +1,15 @@
-package io.flotilla.node.core.log;
+package io.flotilla.node.core.backup;
 
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_NO_BACKUP;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_OFFSET_NOT_AVAILABLE;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_UNSPECIFIED;
 
+import io.flotilla.node.core.log.ApplyContext;
+import io.flotilla.node.core.log.EvictedPart;
+import io.flotilla.node.core.log.KeyPrefix;
+import io.flotilla.node.core.log.LogPrefix;
+import io.flotilla.node.core.log.SegmentRows;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
@@ -23,7 +28,7 @@ import java.util.List;
  * and then proposes the segment. A rejected command writes nothing. Confined to the apply thread;
  * used for one command.
  */
-final class SegmentChanges {
+public final class SegmentChanges {
 
   /** The most segments that a new one may replace. */
   private static final int REPLACED_MAX = 10_000;
@@ -45,7 +50,7 @@ final class SegmentChanges {
   }
 
   /** Applies a command that lists or evicts segments, or begins or ends the backup. */
-  static AppendOutcome change(ApplyContext at, PartitionCommand command) {
+  public static AppendOutcome change(ApplyContext at, PartitionCommand command) {
     SegmentChanges changes = new SegmentChanges(at.log().prefix(), at.log().state(), at.batch());
     ErrorReason error = changes.apply(command);
     if (error == ERROR_REASON_UNSPECIFIED) {

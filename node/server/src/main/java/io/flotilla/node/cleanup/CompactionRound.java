@@ -1,4 +1,4 @@
-package io.flotilla.node.partition;
+package io.flotilla.node.cleanup;
 
 import io.flotilla.proto.state.v1.CompactionState;
 import io.flotilla.proto.state.v1.PartitionState;

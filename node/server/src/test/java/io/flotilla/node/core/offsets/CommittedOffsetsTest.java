@@ -1,9 +1,11 @@
-package io.flotilla.node.core.log;
+package io.flotilla.node.core.offsets;
 
 import static io.flotilla.node.core.log.Machine.P0;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.core.StoreRows;
+import io.flotilla.node.core.log.CarriedPartitions;
+import io.flotilla.node.core.log.Machine;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
@@ -28,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the committed offsets of consumer groups, and who may commit them. */
-class CommittedOffsetsTest {
+public class CommittedOffsetsTest {
 
   private static final ErrorReason DONE = ErrorReason.ERROR_REASON_UNSPECIFIED;
 
@@ -39,28 +41,28 @@ class CommittedOffsetsTest {
     machine.append(P0, Machine.sent(1, 0, 0, 10));
   }
 
-  static OffsetCommand.Builder of(long generation) {
+  public static OffsetCommand.Builder of(long generation) {
     return OffsetCommand.newBuilder().setGroup("g").setGeneration(generation);
   }
 
-  static OffsetCommand.Builder claim(long generation, long initial) {
+  public static OffsetCommand.Builder claim(long generation, long initial) {
     return of(generation).setClaim(ClaimOffset.newBuilder().setInitialOffset(initial));
   }
 
-  static OffsetCommand.Builder commit(long generation, long offset) {
+  public static OffsetCommand.Builder commit(long generation, long offset) {
     return of(generation).setCommit(CommitOffset.newBuilder().setOffset(offset));
   }
 
-  static OffsetCommand.Builder reset(long generation, long offset) {
+  public static OffsetCommand.Builder reset(long generation, long offset) {
     return of(generation).setReset(ResetOffset.newBuilder().setOffset(offset));
   }
 
-  static OffsetCommand.Builder delete(long generation, long unlessSince) {
+  public static OffsetCommand.Builder delete(long generation, long unlessSince) {
     return of(generation)
         .setDelete(DeleteOffset.newBuilder().setUnlessCommittedSinceUnixMs(unlessSince));
   }
 
-  static PartitionCommand on(OffsetCommand.Builder command) {
+  public static PartitionCommand on(OffsetCommand.Builder command) {
     return PartitionCommand.newBuilder()
         .setPartitionId(P0.toLong())
         .setCommittedOffset(command)

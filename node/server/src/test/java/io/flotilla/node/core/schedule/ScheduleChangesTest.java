@@ -1,4 +1,4 @@
-package io.flotilla.node.core.log;
+package io.flotilla.node.core.schedule;
 
 import static io.flotilla.node.core.log.Machine.P0;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
@@ -9,6 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.batch.BatchCodec;
+import io.flotilla.node.core.log.KeyPrefix;
+import io.flotilla.node.core.log.Machine;
+import io.flotilla.node.core.machine.LogReplay;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
@@ -157,7 +160,7 @@ class ScheduleChangesTest {
   @Test
   void anImportKeepsItsOrderAndEndsWhenAClientCancels() {
     apply(add("a", 1));
-    ImportScheduled page = machine.reader(P0).scheduled().page(state(), 0, 1_000);
+    ImportScheduled page = ScheduleRows.of(machine.reader(P0)).page(state(), 0, 1_000);
     machine.drop(P0);
 
     assertThat(apply(inP0().setImportScheduled(page.toBuilder().setAfterNumber(1))).getError())

@@ -1,10 +1,12 @@
-package io.flotilla.node.core.log;
+package io.flotilla.node.core.schedule;
 
 import static io.flotilla.node.core.log.RowKind.SCHEDULED;
 import static io.flotilla.node.core.log.RowKind.SCHEDULED_BY_DUE_TIME;
 import static io.flotilla.node.core.log.RowKind.SCHEDULED_BY_EXPIRY;
 import static io.flotilla.node.core.log.RowKind.SCHEDULED_BY_NAME;
 
+import io.flotilla.node.core.log.KeyPrefix;
+import io.flotilla.node.core.log.RowKind;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.ScheduleMark;

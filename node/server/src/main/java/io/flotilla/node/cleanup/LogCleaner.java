@@ -1,4 +1,4 @@
-package io.flotilla.node.partition;
+package io.flotilla.node.cleanup;
 
 import io.flotilla.node.core.log.CompactionRules;
 import io.flotilla.node.core.log.RetentionLimits;
@@ -6,6 +6,8 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.TrustedTime;
+import io.flotilla.node.partition.Partition;
+import io.flotilla.node.partition.PartitionSet;
 import io.flotilla.proto.state.v1.BackupProgress;
 import io.flotilla.proto.state.v1.EndBackup;
 import io.flotilla.proto.state.v1.PartitionCommand;
@@ -76,7 +78,7 @@ public final class LogCleaner implements AutoCloseable {
   }
 
   /** Checks each partition that this node leads once. */
-  void check() {
+  public void check() {
     RuntimeException first = null;
     int failed = 0;
     for (Led one : led()) {

@@ -1,4 +1,4 @@
-package io.flotilla.node.core.log;
+package io.flotilla.node.core.work;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.node.model.FlotillaException;
@@ -34,6 +34,9 @@ import org.jspecify.annotations.Nullable;
 public final class WorkChanges {
   /** The most events that one command may find. */
   public static final int FOUND_MAX = 1 << 16;
+
+  /** The most blocks of open events in one page of a backup. */
+  public static final int BLOCKS_A_PAGE = FOUND_MAX / WorkRows.BLOCK_OFFSETS;
 
   /** The most leases of a group in a partition. */
   public static final int LEASES_MAX = 10_000;
@@ -71,7 +74,7 @@ public final class WorkChanges {
   private final SortedMap<Long, Block> blocks = new TreeMap<>();
   private final SortedMap<Long, Optional<Attempts>> attempts = new TreeMap<>();
 
-  WorkChanges(WorkRows rows, OffsetState before, PartitionState log, WriteBatch batch) {
+  public WorkChanges(WorkRows rows, OffsetState before, PartitionState log, WriteBatch batch) {
     this.rows = rows;
     this.before = before;
     this.work = before.getWork().toBuilder();
@@ -88,7 +91,7 @@ public final class WorkChanges {
   }
 
   /** Makes a row that of a work group. A new generation gets a new dispatcher. */
-  static void claim(OffsetState.Builder row, OffsetCommand command, long version) {
+  public static void claim(OffsetState.Builder row, OffsetCommand command, long version) {
     if (!row.hasWork()) {
       row.clearKafka().clearOrder().getWorkBuilder().setScannedOffset(row.getOffset());
     } else if (row.getGeneration() == command.getGeneration()
@@ -108,7 +111,7 @@ public final class WorkChanges {
   /**
    * @throws FlotillaException INVALID_ARGUMENT if the command does not fit the rows
    */
-  void apply(WorkCommand command) {
+  public void apply(WorkCommand command) {
     add(command.getFoundList(), command.getScannedOffset());
     command.getAckedList().forEach(this::settle);
     command.getDeadLetteredList().forEach(this::settle);
@@ -149,10 +152,10 @@ public final class WorkChanges {
   }
 
   /** Applies a page of a backup that begins at the scanned offset. */
-  void restore(ImportWork page) {
+  public void restore(ImportWork page) {
     long from = page.getFromOffset();
     long end = page.getEndOffset();
-    require(from < end && page.getOpenCount() <= SavedWork.BLOCKS_A_PAGE);
+    require(from < end && page.getOpenCount() <= BLOCKS_A_PAGE);
     for (OpenEvents events : page.getOpenList()) {
       require(events.getBlock() >= 0 && events.getBlock() <= end / WorkRows.BLOCK_OFFSETS);
       require(events.getOpen().size() <= WorkRows.BLOCK_OFFSETS / Byte.SIZE);
@@ -233,7 +236,7 @@ public final class WorkChanges {
   }
 
   /** Retries or skips failing events. */
-  ResolvedFailing resolve(ResolveFailing command) {
+  public ResolvedFailing resolve(ResolveFailing command) {
     require(command.getOffsetsCount() <= RESOLVED_MAX && command.getParkedFromOffset() >= 0);
     ResolvedFailing.Builder outcome = ResolvedFailing.newBuilder();
     SortedSet<Long> offsets = new TreeSet<>(command.getOffsetsList());
@@ -270,7 +273,7 @@ public final class WorkChanges {
   }
 
   /** The group's row afterwards. */
-  OffsetState.Builder row(long version) {
+  public OffsetState.Builder row(long version) {
     WorkState after = work.setVersion(version).build();
     return before.toBuilder().setWork(after).setOffset(rows.nextOpen(before.getOffset(), after));
   }

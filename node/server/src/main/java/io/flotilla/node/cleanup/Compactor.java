@@ -1,4 +1,4 @@
-package io.flotilla.node.partition;
+package io.flotilla.node.cleanup;
 
 import static java.util.Objects.requireNonNull;
 
@@ -9,6 +9,8 @@ import io.flotilla.node.core.log.CompactionRules;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.partition.Partition;
+import io.flotilla.node.partition.RaftGroupLog;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.Compact;
 import io.flotilla.proto.state.v1.PartitionState;

@@ -1,4 +1,4 @@
-package io.flotilla.node.core.log;
+package io.flotilla.node.core.work;
 
 import static io.flotilla.node.core.log.Machine.P0;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
@@ -10,6 +10,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.node.core.StoreRows;
+import io.flotilla.node.core.log.LogBackupTest;
+import io.flotilla.node.core.log.Machine;
+import io.flotilla.node.core.offsets.CommittedOffsetsTest;
+import io.flotilla.node.core.offsets.OffsetRows;
+import io.flotilla.node.core.offsets.SavedWork;
 import io.flotilla.node.store.Table;
 import io.flotilla.proto.state.v1.Attempts;
 import io.flotilla.proto.state.v1.EventAttempts;
@@ -31,14 +36,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** A command that does not fit a work group's rows writes nothing. A backup copies the rows. */
-class WorkChangesTest {
+public class WorkChangesTest {
   private static final int END = 100_000;
 
   private final Machine source = new Machine();
   private final Machine target = new Machine();
 
   /** Gives a machine a long log, and the work group "g" with these events open. */
-  static void begin(Machine machine, long... open) {
+  public static void begin(Machine machine, long... open) {
     apply(machine, LogBackupTest.batches(0, END));
     apply(machine, claim(1));
     WorkCommand.Builder scan = work(machine).setScannedOffset(END - 10);
@@ -48,21 +53,21 @@ class WorkChangesTest {
     assertThat(apply(machine, scan)).isEqualTo(ERROR_REASON_UNSPECIFIED);
   }
 
-  static OffsetCommand.Builder claim(long generation) {
+  public static OffsetCommand.Builder claim(long generation) {
     OffsetCommand.Builder claim = CommittedOffsetsTest.claim(generation, 0);
     claim.getClaimBuilder().getWorkBuilder().setUnordered(true);
     return claim;
   }
 
-  static OffsetRange.Builder range(long first, int count) {
+  public static OffsetRange.Builder range(long first, int count) {
     return OffsetRange.newBuilder().setFirstOffset(first).setCount(count);
   }
 
-  static Lease.Builder lease(long offset) {
+  public static Lease.Builder lease(long offset) {
     return Lease.newBuilder().setOffset(offset);
   }
 
-  static EventAttempts.Builder parked(long offset, String reason) {
+  public static EventAttempts.Builder parked(long offset, String reason) {
     return EventAttempts.newBuilder()
         .setOffset(offset)
         .setAttempts(Attempts.newBuilder().setParked(true).setReason(reason));

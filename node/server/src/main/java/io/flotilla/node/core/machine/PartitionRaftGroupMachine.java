@@ -1,4 +1,4 @@
-package io.flotilla.node.core.log;
+package io.flotilla.node.core.machine;
 
 import static java.util.Objects.requireNonNull;
 
@@ -6,6 +6,12 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
+import io.flotilla.node.core.log.ApplyContext;
+import io.flotilla.node.core.log.CarriedPartitions;
+import io.flotilla.node.core.log.EventLog;
+import io.flotilla.node.core.log.KeyPrefix;
+import io.flotilla.node.core.log.LogListener;
+import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Store;

@@ -1,4 +1,4 @@
-package io.flotilla.node.core.log;
+package io.flotilla.node.core.schedule;
 
 import static io.flotilla.node.core.log.RowKind.SCHEDULED;
 import static io.flotilla.node.core.log.RowKind.SCHEDULED_BY_DUE_TIME;
@@ -6,6 +6,9 @@ import static io.flotilla.node.core.log.RowKind.SCHEDULED_BY_NAME;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.node.core.log.KeyPrefix;
+import io.flotilla.node.core.log.LogReader;
+import io.flotilla.node.core.log.RowKind;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.ImportScheduled;
@@ -128,5 +131,9 @@ public final class ScheduleRows {
       throw new IllegalStateException(
           "a scheduled event of " + prefix.partition() + " cannot be read", e);
     }
+  }
+
+  public static ScheduleRows of(LogReader log) {
+    return new ScheduleRows(log.view(), log.prefix());
   }
 }

@@ -1,7 +1,8 @@
-package io.flotilla.node.core.log;
+package io.flotilla.node.core.schedule;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.batch.Murmur2;
+import io.flotilla.node.core.log.HashChain;
 import io.flotilla.node.store.Keys;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;

@@ -1,8 +1,14 @@
-package io.flotilla.node.core.log;
+package io.flotilla.node.core.offsets;
 
-import static io.flotilla.node.core.log.WorkRows.BLOCK_OFFSETS;
+import static io.flotilla.node.core.work.WorkChanges.BLOCKS_A_PAGE;
+import static io.flotilla.node.core.work.WorkRows.BLOCK_OFFSETS;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.node.core.log.ApplyContext;
+import io.flotilla.node.core.log.EventLog;
+import io.flotilla.node.core.log.KeyPrefix;
+import io.flotilla.node.core.work.WorkChanges;
+import io.flotilla.node.core.work.WorkRows;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Table;
@@ -20,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the state of work groups for the backup, and restores it. Stateless; any thread. */
 public final class SavedWork {
-  static final int BLOCKS_A_PAGE = WorkChanges.FOUND_MAX / BLOCK_OFFSETS;
+
   private static final int FAILING_A_PAGE = 200;
 
   private SavedWork() {}
@@ -98,7 +104,7 @@ public final class SavedWork {
   }
 
   /** Sets open events of a work group whose offset was imported. */
-  static AppendOutcome restore(ApplyContext at, PartitionCommand command) {
+  public static AppendOutcome restore(ApplyContext at, PartitionCommand command) {
     EventLog log = at.log();
     return ApplyContext.outcome(
         log.mayImport(at.batch())

@@ -1,7 +1,8 @@
-package io.flotilla.node.core.log;
+package io.flotilla.node.core.machine;
 
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.ShardMachine;
+import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;

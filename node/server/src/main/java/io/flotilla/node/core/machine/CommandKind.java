@@ -1,5 +1,11 @@
-package io.flotilla.node.core.log;
+package io.flotilla.node.core.machine;
 
+import io.flotilla.node.core.backup.SegmentChanges;
+import io.flotilla.node.core.log.ApplyContext;
+import io.flotilla.node.core.offsets.CommittedOffsetTable;
+import io.flotilla.node.core.offsets.SavedWork;
+import io.flotilla.node.core.schedule.ScheduleChanges;
+import io.flotilla.node.core.work.WorkChanges;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.OffsetCommand.ActionCase;

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("long")
+@Tag("alone") // With two forks, it would start the shared nodes again.
 class DataSetTest {
   private static final String TOPIC = "file-changes";
   private static final int PARTITIONS = 6;

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The Java client's examples, which the README quotes, work as described. */
 @Tag("long")
+@Tag("alone") // With two forks, it would start the shared nodes again.
 class ExamplesTest {
   private static final String JAVA_EXAMPLES = "client/src/test/java/io/flotilla/client/examples";
 

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Sequences are checked against the log, not a leader's memory. Uses generated stubs only. */
 @Tag("long")
+@Tag("alone") // With two forks, it would start the shared nodes again.
 class IdempotenceTest {
   @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 

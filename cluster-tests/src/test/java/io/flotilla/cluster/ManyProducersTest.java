@@ -19,6 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** One process has more producers than a node allows concurrent calls on one connection. */
 @Tag("long")
+@Tag("alone") // With two forks, it would start the shared nodes again.
 class ManyProducersTest {
   private static final int PRODUCERS = 1_100;
   private static final int PARTITIONS = 3;

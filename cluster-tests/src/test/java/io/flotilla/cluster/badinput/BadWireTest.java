@@ -43,6 +43,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * Sends bytes that are not a Flotilla request at all. After each case the node serves as before.
  */
+@Tag("alone") // With two forks, it would start the shared nodes again.
 class BadWireTest {
   private static final int ROUNDS = 50;
   private static final int SOCKET_MILLIS_MAX = 20_000;

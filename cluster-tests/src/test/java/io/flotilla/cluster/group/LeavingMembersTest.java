@@ -23,6 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A member is out of the group when {@code close} returns, whatever happens meanwhile. */
 @Tag("long")
+@Tag("alone") // With two forks, it would start the shared nodes again.
 class LeavingMembersTest {
   /** Long enough that no member times out during a test. */
   private static final Duration SESSION = Duration.ofMinutes(30);

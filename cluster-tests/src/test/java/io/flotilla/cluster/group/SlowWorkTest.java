@@ -27,6 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A member takes a long time to process its events while another member joins. */
 @Tag("long")
+@Tag("alone") // With two forks, it would start the shared nodes again.
 class SlowWorkTest {
   private static final String TOPIC = "groups-slow";
 

@@ -29,6 +29,7 @@ import static io.flotilla.house.HouseTest.WORK;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.core.log.RowKind;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.store.Table;
@@ -52,6 +53,20 @@ final class LayerRules {
                   ABOVE_ROUTER,
                   HTTP,
                   NODE));
+
+  /** Limits that each class derives from the heap by itself do not add up. */
+  @ArchTest
+  static final ArchRule onlyTheMemoryPlanAsksForTheSizeOfTheHeap =
+      noClasses()
+          .that(resideInAPackage(NODE + ".."))
+          .and()
+          .doNotHaveSimpleName("HeapShare")
+          .and()
+          .doNotHaveSimpleName("MachineMemory")
+          .should()
+          .callMethod(Runtime.class, "maxMemory")
+          .orShould()
+          .accessField(HeapShare.class, "HEAP_BYTES");
 
   @ArchTest
   static final ArchRule theCoreSeesStoreBatchAndModelOnly =

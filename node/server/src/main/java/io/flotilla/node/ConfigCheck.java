@@ -15,6 +15,7 @@ import io.flotilla.text.DisplayFormat;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Validates a node's configuration without starting the node: it opens no port and writes no file.
@@ -87,7 +88,7 @@ public final class ConfigCheck {
         kafka(config),
         loaded.given(),
         Memory.of(memory),
-        memory.warnings(config));
+        Stream.concat(loaded.warnings().stream(), memory.warnings(config).stream()).toList());
   }
 
   /** The advertised Kafka addresses. A node that joins may learn its id and host only then. */

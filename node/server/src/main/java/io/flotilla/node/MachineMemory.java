@@ -3,6 +3,7 @@ package io.flotilla.node;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.OperatingSystemMXBean;
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.config.MemoryPlan;
 import io.flotilla.node.config.MemoryPlan.Machine;
 import io.flotilla.node.config.NodeConfig;
@@ -38,7 +39,7 @@ final class MachineMemory {
 
   static Machine measure() {
     OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
-    long heap = Runtime.getRuntime().maxMemory();
+    long heap = HeapShare.HEAP_BYTES;
     long direct =
         Long.parseLong(
             ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)

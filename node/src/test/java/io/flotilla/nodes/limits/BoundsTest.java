@@ -79,7 +79,6 @@ class BoundsTest {
                 32,
                 32,
                 100,
-                1 << 20,
                 Duration.ZERO,
                 1 << 20,
                 Duration.ZERO,

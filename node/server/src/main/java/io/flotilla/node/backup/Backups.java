@@ -6,6 +6,7 @@ import io.flotilla.node.backup.save.SaveLimits;
 import io.flotilla.node.backup.save.Uploads;
 import io.flotilla.node.bucket.Bucket;
 import io.flotilla.node.config.BackupConfig;
+import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.MetadataLimits;
@@ -69,7 +70,7 @@ public final class Backups implements AutoCloseable {
   public Backups(BackupNode node, PartitionSender sender) {
     this.node = node;
     SaveLimits limits =
-        SaveLimits.forHeap(Runtime.getRuntime().maxMemory(), node.config().backup().verifyEvery());
+        SaveLimits.forHeap(HeapShare.BACKUP.bytes(), node.config().backup().verifyEvery());
     this.uploads = new Uploads(threads.uploads, limits, node::requireDiskSpace);
     this.closings = new TopicClosings(node);
     this.peers = new BackupPeers(node, this::run);

@@ -1,7 +1,6 @@
 package io.flotilla.node.budget;
 
 import com.google.common.base.Suppliers;
-import com.google.common.primitives.Longs;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.metrics.Metric;
@@ -67,17 +66,13 @@ public final class Budget implements AutoCloseable {
   /**
    * The size of a budget.
    *
-   * @param bytes the limit of {@link Pool#HEAP}, and the highest limit of {@link Pool#BUFFERS}
+   * @param bytes the limit of {@link Pool#HEAP}, and the initial limit of {@link Pool#BUFFERS}
    */
   public record Limits(long bytes, int connections, int threads, int processors) {
 
-    /** Three quarters of this fit a request of 16 MiB with 34 MiB of objects. */
-    private static final long BYTES_MIN = 72 << 20;
-
-    /** Has room for full publish windows beside other calls, and for the largest request. */
     public static Limits of(GrpcConfig config) {
       return new Limits(
-          Longs.max(2 * config.publishBytesMax(), 4L * config.messageBytesMax(), BYTES_MIN),
+          config.callBytesMax(),
           config.connectionsMax(),
           config.callThreads(),
           Runtime.getRuntime().availableProcessors());
@@ -122,7 +117,7 @@ public final class Budget implements AutoCloseable {
     return THREADS.getCurrentThreadCpuTime();
   }
 
-  /** Lowers the limit of {@link Pool#BUFFERS}. Asks once a second at most, under a lock. */
+  /** Sets the limit of {@link Pool#BUFFERS}. Asks once a second at most, under a lock. */
   public void limitBuffers(LongSupplier bytes) {
     ledger.bufferBytesMax =
         Suppliers.memoizeWithExpiration(bytes::getAsLong, Duration.ofSeconds(1))::get;

@@ -35,7 +35,7 @@ final class Ledger {
   @GuardedBy("this")
   private final long[] rejections = new long[Pool.values().length];
 
-  volatile LongSupplier bufferBytesMax = () -> Long.MAX_VALUE;
+  volatile LongSupplier bufferBytesMax;
 
   /**
    * @param evicted called under the monitor for each leaf that was closed to make room
@@ -43,6 +43,7 @@ final class Ledger {
   Ledger(Share root, long bytesMax, int connectionsMax, BiConsumer<Share, Pool> evicted) {
     this.root = root;
     this.bytesMax = bytesMax;
+    this.bufferBytesMax = () -> bytesMax;
     this.connectionsMax = connectionsMax;
     this.evicted = evicted;
   }
@@ -50,7 +51,7 @@ final class Ledger {
   long limit(Pool pool) {
     return switch (pool) {
       case HEAP -> bytesMax;
-      case BUFFERS -> Math.min(bytesMax, bufferBytesMax.getAsLong());
+      case BUFFERS -> bufferBytesMax.getAsLong();
       case STREAMS -> bytesMax / 4 * 3;
       case FORWARDS -> (bytesMax - held(root, Pool.STREAMS)) / 2;
       case CONNECTIONS -> connectionsMax;

@@ -32,8 +32,9 @@ public final class ConfigLoader {
    * The loaded configuration.
    *
    * @param given the settings that are not left at their defaults, in the order of the settings
+   * @param warnings about settings that are ignored
    */
-  public record Loaded(NodeConfig config, List<Given> given) {}
+  public record Loaded(NodeConfig config, List<Given> given, List<String> warnings) {}
 
   /** An explicitly set value and its source: {@code line 3}, or the name of the variable. */
   public record Given(String key, String value, String origin) {
@@ -70,7 +71,7 @@ public final class ConfigLoader {
     if (!faults.isEmpty()) {
       throw new ConfigException(file == null ? "the environment" : file.toString(), faults);
     }
-    return new Loaded(config, settings.given());
+    return new Loaded(config, settings.given(), settings.warnings());
   }
 
   private static NodeConfig node(SettingsReader s) {
@@ -207,14 +208,16 @@ public final class ConfigLoader {
   }
 
   private static PartitionConfig partitions(SettingsReader s) {
+    for (String key : List.of("partitions.node-in-flight-bytes-max", "partitions.tail-cache")) {
+      s.removed(key, "the size follows from the heap (-Xmx)");
+    }
     return new PartitionConfig(
         s.size("partitions.in-flight-bytes-max", 16L << 20),
-        s.size("partitions.node-in-flight-bytes-max", 64L << 20),
+        /* nodeInFlightBytesMax= */ Long.MAX_VALUE,
         s.integer("partitions.max-per-node", 5000),
         s.integer("partitions.groups-per-topic", 1),
         s.integer("partitions.groups-per-node", 32),
         /* groupsMax= */ 1000,
-        s.size("partitions.tail-cache", 0),
         s.duration("partitions.scrub-interval", Duration.ofDays(7)),
         s.size("partitions.scrub-bytes-per-second", 8L << 20),
         s.duration("partitions.replace-after", Duration.ofMinutes(15)),

@@ -1,5 +1,6 @@
 package io.flotilla.node.config;
 
+import com.google.common.primitives.Longs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +33,7 @@ import java.util.List;
  * @param publishWindowBatches batches in flight on one PublishStream; not a key of its own
  * @param publishBytesMax Maximum bytes of the batches in flight on all PublishStreams of this node,
  *     forwarded ones included. If there are too many streams for full windows, each window is
- *     halved as often as needed, down to 64 KiB. Default: 0, which means: a quarter of the heap, at
+ *     halved as often as needed, down to 64 KiB. Default: 0, which means: an eighth of the heap, at
  *     most 256 MiB, at least 8 MiB. All calls together may hold twice as much. Raise it for many
  *     producers on a node with a large heap.
  * @param streamSilenceMax Idle time after which the node sends an empty keepalive message on a
@@ -60,8 +61,16 @@ public record GrpcConfig(
   /** Bytes of the batches in flight on one PublishStream. A single batch may be larger. */
   public static final long PUBLISH_WINDOW_BYTES = 8L << 20;
 
+  /** Three quarters of this fit a request of 16 MiB with 34 MiB of objects. */
+  private static final long CALL_BYTES_MIN = 72 << 20;
+
   public static GrpcConfig defaults() {
     return ConfigLoader.DEFAULTS.grpc();
+  }
+
+  /** The heap for all calls: full publish windows beside other calls, or the largest request. */
+  public long callBytesMax() {
+    return Longs.max(2 * publishBytesMax, 4L * messageBytesMax, CALL_BYTES_MIN);
   }
 
   /** Returns a copy with another listen address. */

@@ -17,8 +17,8 @@ import java.util.List;
  *     {@code memory.write-buffers}. Default: 0, which means: half of it, at most 128 MiB. Raise it
  *     for fewer, larger files; a restart after a crash replays more.
  * @param raftCacheBytes Heap for the newest entries of all Raft logs together, divided by the
- *     number of groups. Key {@code memory.raft-cache}. Default: 0, which means: a quarter of the
- *     heap. Raise it so that followers that were briefly offline are served from memory.
+ *     number of groups. Key {@code memory.raft-cache}. Default: 0, which means: 17 % of the heap.
+ *     Raise it so that followers that were briefly offline are served from memory.
  * @param openFilesMax Maximum number of files that the store keeps open. Raft logs need two more
  *     for each Raft group. Default: 0, which means: 512, or a quarter of {@code ulimit -n} if that
  *     is less. Raise it if a large store reopens files often.

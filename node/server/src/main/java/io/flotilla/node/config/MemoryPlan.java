@@ -2,10 +2,11 @@ package io.flotilla.node.config;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The division of a node's memory, open files and threads: as configured, or else derived from the
- * machine. Pure.
+ * machine. {@link HeapShare} divides the heap. Pure.
  *
  * @param store block cache and write buffers, bytes outside the heap
  * @param writeBuffers the part of it for unflushed writes
@@ -68,11 +69,6 @@ public record MemoryPlan(
   /** Divisor of the heap for the store. Suits a heap set explicitly or by a container's limit. */
   private static final int STORE_HEAP_SHARE = 4;
 
-  /** Divisor of the heap for publishes in flight. Leaves space for entries kept for followers. */
-  private static final int PUBLISH_HEAP_SHARE = 4;
-
-  private static final int KEPT_LOG_HEAP_SHARE = 8;
-
   private static final long PUBLISH_MAX = 256 * MIB;
 
   /** Enough for the keys of ninety million batches. More would only shrink the page cache. */
@@ -114,7 +110,7 @@ public record MemoryPlan(
         machine,
         store,
         or(memory.writeBufferBytes(), Math.min(store / 2, 128 * MIB)),
-        or(memory.raftCacheBytes(), Math.max(4 * MIB, machine.heapBytes / 4)),
+        or(memory.raftCacheBytes(), Math.max(4 * MIB, HeapShare.RAFT_CACHE.of(machine.heapBytes))),
         groups,
         (int) files,
         connections(machine, files + (long) FILES_PER_GROUP * groups + FILES_BESIDE));
@@ -142,18 +138,27 @@ public record MemoryPlan(
 
   /** The heap for the index of log entries that are kept for other replicas. */
   public long keptLogHeap() {
-    return machine.heapBytes / KEPT_LOG_HEAP_SHARE;
+    return HeapShare.RAFT_INDEX.of(machine.heapBytes);
+  }
+
+  /** The size of a share, after the settings that override it. */
+  long heap(NodeConfig config, HeapShare share) {
+    return switch (share) {
+      case CALLS -> grpc(config).callBytesMax();
+      case RAFT_CACHE -> raftCache;
+      default -> share.of(machine.heapBytes);
+    };
   }
 
   /** The partition settings, with derived values filled in. */
   public PartitionConfig partitions(NodeConfig config) {
-    return config.partitions().on(machine, groupsMax);
+    return config.partitions().within(grpc(config).callBytesMax() / 2, groupsMax);
   }
 
   /** The gRPC settings, with derived values filled in. */
   public GrpcConfig grpc(NodeConfig config) {
     GrpcConfig grpc = config.grpc();
-    long share = Math.min(machine.heapBytes / PUBLISH_HEAP_SHARE, PUBLISH_MAX);
+    long share = Math.min(HeapShare.CALLS.of(machine.heapBytes) / 2, PUBLISH_MAX);
     return grpc.within(
         or(grpc.publishBytesMax(), Math.max(GrpcConfig.PUBLISH_WINDOW_BYTES, share)),
         (int) or(grpc.connectionsMax(), connectionsMax));
@@ -165,7 +170,8 @@ public record MemoryPlan(
    */
   public long bufferBytes(NodeConfig config, int groups) {
     long free = machine.directBytes - (long) groups * config.raft().directBytesPerGroup();
-    return Math.max(free / 3 * 2, 2L * config.grpc().messageBytesMax());
+    long bytes = Math.min(free / 3 * 2, 2 * grpc(config).callBytesMax());
+    return Math.max(bytes, 2L * config.grpc().messageBytesMax());
   }
 
   private static int groups(NodeConfig config, Machine machine) {
@@ -195,20 +201,15 @@ public record MemoryPlan(
               + mib(machine.totalBytes)
               + ": lower -Xmx, -XX:MaxDirectMemorySize or memory.store");
     }
-    long heap =
-        raftCache + config.partitions().nodeInFlightBytesMax() + grpc(config).publishBytesMax();
-    if (heap > machine.heapBytes / 10 * 9) {
+    long heap = Stream.of(HeapShare.values()).mapToLong(share -> heap(config, share)).sum();
+    if (heap > machine.heapBytes) {
       warnings.add(
-          "memory.raft-cache, partitions.node-in-flight-bytes-max and grpc.publish-bytes-max add up"
-              + " to "
+          "the limits on memory add up to "
               + mib(heap)
               + " of a heap of "
               + mib(machine.heapBytes)
-              + ": raise -Xmx or lower them");
-    } else if (raftCache + 2 * grpc(config).publishBytesMax() > machine.heapBytes / 10 * 9) {
-      warnings.add(
-          "calls may hold twice grpc.publish-bytes-max, which does not fit in the heap beside"
-              + " memory.raft-cache: raise -Xmx or lower them");
+              + ": raise -Xmx, or lower memory.raft-cache, grpc.publish-bytes-max or"
+              + " grpc.message-bytes-max");
     }
     if (connectionsMax < CONNECTIONS_FEW) {
       warnings.add(

@@ -12,8 +12,8 @@ import java.util.List;
  *     Default 16 MiB. Raise it if a single partition is throttled while the node has memory to
  *     spare.
  * @param nodeInFlightBytesMax Maximum bytes of proposed, not yet applied batches for all partitions
- *     of the node together. Default 64 MiB. Raise it if many partitions are throttled while the
- *     node has memory to spare.
+ *     of the node together; not a key of its own. {@link MemoryPlan} makes it half of the heap for
+ *     calls.
  * @param maxPerNode Maximum number of partition replicas on a node. A topic that would exceed it is
  *     refused with PARTITION_LIMIT. Default 5000. Raise it on nodes with more memory.
  * @param groupsPerTopic Number of Raft groups that each node leads for one topic. The topic's
@@ -27,9 +27,6 @@ import java.util.List;
  * @param groupsMax Hard limit on the Raft groups of a node; not a key of its own. A topic that asks
  *     for dedicated groups beyond that is refused with PARTITION_LIMIT. {@link MemoryPlan} lowers
  *     it to what direct memory, open files and threads allow.
- * @param tailCacheBytes Heap for the newest batches of partitions whose end is being read, shared
- *     by all readers and partitions. Key {@code partitions.tail-cache}. Default: 0, which means: a
- *     sixteenth of the heap. Raise it if readers at the end of busy topics cause disk reads.
  * @param scrubInterval How often the replicas of each partition are read completely and compared,
  *     to find and repair disk corruption. 0 s = never. Default 7 d. Lower it to find corruption
  *     sooner; it costs disk reads.
@@ -52,7 +49,6 @@ public record PartitionConfig(
     int groupsPerTopic,
     int groupsPerNode,
     int groupsMax,
-    long tailCacheBytes,
     Duration scrubInterval,
     long scrubBytesPerSecond,
     Duration replaceAfter,
@@ -60,37 +56,31 @@ public record PartitionConfig(
 
   private static final Duration SCRUB_INTERVAL_MIN = Duration.ofSeconds(1);
   private static final Duration REPLACE_AFTER_MIN = Duration.ofSeconds(10);
-  private static final int TAIL_CACHE_HEAP_SHARE = 16;
+
   private static final long SCRUB_RATE_MIN = 64L << 10;
 
   public static PartitionConfig defaults() {
     return ConfigLoader.DEFAULTS.partitions();
   }
 
-  /**
-   * Returns a copy with the values derived for a machine.
-   *
-   * @param most the most Raft groups that the machine's memory allows
-   */
-  PartitionConfig on(MemoryPlan.Machine machine, int most) {
-    long tail = tailCacheBytes == 0 ? machine.heapBytes() / TAIL_CACHE_HEAP_SHARE : tailCacheBytes;
-    return with(Math.min(groupsMax, most), tail, balanceAfter);
+  /** Returns a copy with the limits that the machine's memory allows. */
+  PartitionConfig within(long nodeInFlightBytes, int groups) {
+    return with(nodeInFlightBytes, groups, balanceAfter);
   }
 
   /** Returns a copy with another minimum time that nodes must be responsive before balancing. */
   public PartitionConfig balancingAfter(Duration answering) {
-    return with(groupsMax, tailCacheBytes, answering);
+    return with(nodeInFlightBytesMax, groupsMax, answering);
   }
 
-  private PartitionConfig with(int otherGroupsMax, long otherTailBytes, Duration otherAfter) {
+  private PartitionConfig with(long otherNodeBytes, int otherGroupsMax, Duration otherAfter) {
     return new PartitionConfig(
         inFlightBytesMax,
-        nodeInFlightBytesMax,
+        otherNodeBytes,
         maxPerNode,
         groupsPerTopic,
         groupsPerNode,
         otherGroupsMax,
-        otherTailBytes,
         scrubInterval,
         scrubBytesPerSecond,
         replaceAfter,
@@ -103,10 +93,6 @@ public record PartitionConfig(
     if (inFlightBytesMax < 2L << 20) {
       faults.add("partitions.in-flight-bytes-max must be at least 2MiB");
     }
-    if (nodeInFlightBytesMax < inFlightBytesMax) {
-      faults.add(
-          "partitions.node-in-flight-bytes-max must not be below partitions.in-flight-bytes-max");
-    }
     if (maxPerNode < 1) {
       faults.add("partitions.max-per-node must be at least 1");
     }
@@ -115,9 +101,6 @@ public record PartitionConfig(
     }
     if (groupsPerNode < 1) {
       faults.add("partitions.groups-per-node must be at least 1");
-    }
-    if (tailCacheBytes < 0) {
-      faults.add("partitions.tail-cache must not be negative; 0 = derived from the heap size");
     }
     if (!scrubInterval.isZero() && scrubInterval.compareTo(SCRUB_INTERVAL_MIN) < 0) {
       faults.add("partitions.scrub-interval must be at least 1s, or 0s for never");

@@ -1,6 +1,7 @@
 package io.flotilla.node.coordinator;
 
 import io.flotilla.node.budget.CpuAllowance;
+import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Owners;
 import io.flotilla.node.model.Time;
@@ -33,7 +34,7 @@ final class CoordinatorQueue {
   static final int WAITING_MAX = 10_000;
 
   /** The limit on their bytes, for all coordinators of a node. */
-  static final long WAITING_BYTES_MAX = 64 << 20;
+  static final long WAITING_BYTES_MAX = HeapShare.COORDINATOR_COMMANDS.bytes();
 
   /** The limit on keys in a round. Each is costly: a changed consumer group is assigned anew. */
   static final int ROUND_KEYS_MAX = 4;

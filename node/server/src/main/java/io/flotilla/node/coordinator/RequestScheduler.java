@@ -1,6 +1,7 @@
 package io.flotilla.node.coordinator;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Owners;
 import io.flotilla.task.Slots;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RequestScheduler {
   /** The limit on unanswered requests. A queue gets half of what the others leave. */
-  static final long BYTES_MAX = 64 << 20;
+  static final long BYTES_MAX = HeapShare.CALLS.bytes() / 2;
 
   /** Counts for each request in addition to its size. */
   private static final int REQUEST_BYTES = 512;

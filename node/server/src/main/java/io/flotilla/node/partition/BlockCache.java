@@ -130,12 +130,6 @@ public final class BlockCache implements AutoCloseable {
     threads.allowCoreThreadTimeOut(true);
   }
 
-  /** A cache that suits this process's heap. */
-  static BlockCache forHeap(Time time) {
-    return new BlockCache(
-        Math.max(8 << 20, Math.min(256 << 20, Runtime.getRuntime().maxMemory() / 16)), time);
-  }
-
   /** Sets where blocks come from. That source blocks. Call before the first read. */
   public void loadFrom(EvictedBlocks source) {
     bucket = source;

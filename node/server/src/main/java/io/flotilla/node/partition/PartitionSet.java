@@ -2,6 +2,7 @@ package io.flotilla.node.partition;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.flotilla.batch.BatchLimits;
+import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.log.CarriedPartitions;
@@ -118,8 +119,8 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     this.exports =
         new RaftGroupExports(
             raft, store, wanted, () -> disks.spareBytes(NodeIdentity.nodeIdOf(raft.peerId())));
-    this.tails = new TailCache(config.tailCacheBytes(), time);
-    this.blocks = BlockCache.forHeap(time);
+    this.tails = new TailCache(HeapShare.TAIL_CACHE.bytes(), time);
+    this.blocks = new BlockCache(HeapShare.EVICTED_BLOCKS.bytes() / 3 * 2, time);
     this.nodeInFlight = new Slots(config.nodeInFlightBytesMax());
     int threads = Math.max(2, Runtime.getRuntime().availableProcessors() / 2);
     this.pumps = Executors.newFixedThreadPool(threads, TaskThread.daemons("flotilla-propose"));

@@ -93,7 +93,7 @@ final class Scanner {
     } else if (isNew && step.work.getFailingEvents() >= FAILING_MAX) {
       limit = "the limit of " + FAILING_MAX + " failing events is reached";
     } else if (!log.hasRoomForKeys(keys.bytes())) {
-      limit = "the leader has no more memory for keys that wait: it gives them 5 % of its heap";
+      limit = "the leader has no more memory for keys that wait: it needs a larger heap";
     }
     return limit.isEmpty() && unstored < UNSTORED_MAX;
   }

@@ -2,6 +2,7 @@ package io.flotilla.node.store;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
+import io.flotilla.node.config.HeapShare;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,9 +12,6 @@ import org.jspecify.annotations.Nullable;
 public final class RowCache<K, V> {
   private static final int ROWS_MAX = 1 << 16;
 
-  /** The cache takes at most the heap divided by this. */
-  private static final int HEAP_SHARE = 32;
-
   private static final int SEGMENTS = 16;
 
   private final Cache<K, V> rows;
@@ -22,7 +20,7 @@ public final class RowCache<K, V> {
    * @param rowBytes the most heap that one key and its row take
    */
   public RowCache(int rowBytes) {
-    long fitting = Runtime.getRuntime().maxMemory() / HEAP_SHARE / rowBytes;
+    long fitting = HeapShare.PRODUCER_CACHE.bytes() / rowBytes;
     rows =
         CacheBuilder.newBuilder()
             .concurrencyLevel(SEGMENTS)

@@ -3,8 +3,12 @@ package io.flotilla.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.config.MemoryPlan.Machine;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,8 +27,31 @@ class MemoryPlanTest {
     assertThat(plan)
         .hasToString(
             "total=24576MiB heap=512MiB direct=512MiB store=384MiB write-buffers=128MiB"
-                + " raft-cache=128MiB groups-max=210 store-files-max=512"
+                + " raft-cache=87MiB groups-max=210 store-files-max=512"
                 + " connections-max=16384");
+  }
+
+  @Test
+  void theSharesAddUpToTheHeap() {
+    assertThat(Stream.of(HeapShare.values()).mapToLong(share -> share.of(100)).sum())
+        .isEqualTo(100);
+  }
+
+  @Test
+  void theSizingPageShowsEveryShare() throws IOException {
+    NodeConfig node = node(MemoryConfig.defaults());
+    List<String> rows = new ArrayList<>();
+    for (HeapShare share : HeapShare.values()) {
+      StringBuilder row = new StringBuilder("| " + share.of(100) + " % |");
+      for (Machine machine :
+          List.of(container(GIB), ROOMY, container(2 * GIB), container(4 * GIB))) {
+        row.append(" %d |".formatted(MemoryPlan.of(node, machine).heap(node, share) / MIB));
+      }
+      rows.add(row.toString());
+    }
+
+    assertThat(Files.readString(Path.of("../../docs/operating/sizing.md")))
+        .containsSubsequence(rows);
   }
 
   @Test
@@ -67,7 +94,7 @@ class MemoryPlanTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1, 76", "2, 153", "4, 256", "32, 256"})
+  @CsvSource({"1, 38", "2, 76", "4, 153", "32, 256"})
   void theLimitOnBytesInFlightDependsOnTheHeap(int gib, long mib) {
     NodeConfig node = node(MemoryConfig.defaults());
     GrpcConfig grpc = MemoryPlan.of(node, container(gib * GIB)).grpc(node);
@@ -154,7 +181,7 @@ class MemoryPlanTest {
     NodeConfig node = node(MemoryConfig.defaults());
     MemoryPlan plan = MemoryPlan.of(node, ROOMY);
 
-    assertThat(plan.bufferBytes(node, 10)).isGreaterThan(256 * MIB);
+    assertThat(plan.bufferBytes(node, 10)).isEqualTo(256 * MIB);
     assertThat(plan.bufferBytes(node, plan.groupsMax())).isBetween(40 * MIB, 48 * MIB);
   }
 
@@ -162,7 +189,9 @@ class MemoryPlanTest {
   void aRaftCacheThatLeavesCallsNoRoomCausesAWarning() {
     NodeConfig node = node(new MemoryConfig(0, 0, 220 * MIB, 0));
 
-    assertThat(MemoryPlan.of(node, ROOMY).warnings(node)).asString().contains("calls may hold");
+    assertThat(MemoryPlan.of(node, ROOMY).warnings(node))
+        .asString()
+        .contains("add up to 644MiB of a heap of 512MiB");
   }
 
   @Test

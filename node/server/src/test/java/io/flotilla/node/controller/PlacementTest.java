@@ -37,7 +37,6 @@ class PlacementTest {
         perTopic,
         perNode,
         groupsMax,
-        0,
         Duration.ZERO,
         1 << 20,
         Duration.ZERO,

@@ -10,6 +10,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
+import io.flotilla.node.config.HeapShare;
 import java.io.IOException;
 
 /**
@@ -19,8 +20,7 @@ import java.io.IOException;
 final class HeapCost {
 
   /** The limit for one object. A segment of the smallest batches takes about half of 80 MiB. */
-  static final int MAX =
-      (int) Math.max(80 << 20, Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 8));
+  static final int MAX = (int) Math.max(80 << 20, Math.min(1 << 30, HeapShare.RESTORE.bytes()));
 
   private static final int MESSAGE_BYTES = 80;
   private static final int STRING_BYTES = 40;

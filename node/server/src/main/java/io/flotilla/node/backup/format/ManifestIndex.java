@@ -1,6 +1,7 @@
 package io.flotilla.node.backup.format;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.Manifest;
@@ -28,8 +29,7 @@ import java.util.function.Consumer;
 public final class ManifestIndex {
 
   /** Parts are read ahead up to this size. */
-  private static final int AHEAD_BYTES =
-      (int) Math.min(12 << 20, Runtime.getRuntime().maxMemory() / 32);
+  private static final int AHEAD_BYTES = (int) Math.min(12 << 20, HeapShare.RESTORE.bytes() / 3);
 
   /** The most parts that are read at the same time. */
   public static final int AHEAD_MAX = 32;

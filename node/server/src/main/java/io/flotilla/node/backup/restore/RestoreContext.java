@@ -3,6 +3,7 @@ package io.flotilla.node.backup.restore;
 import com.google.common.primitives.Longs;
 import io.flotilla.node.backup.format.ManifestIndex;
 import io.flotilla.node.backup.format.Waiting;
+import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.model.Time;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -37,14 +38,8 @@ public record RestoreContext(
     Time time) {
 
   /** This many partitions are imported side by side. Each takes up to 20 MiB of heap. */
-  public static final int WORKERS = workers(Runtime.getRuntime().maxMemory());
-
-  private static int workers(long heapBytes) {
-    return (int)
-        Math.max(
-            Longs.constrainToRange(heapBytes / (120 << 20), 1, 4),
-            Math.min(16, heapBytes / (256 << 20)));
-  }
+  public static final int WORKERS =
+      (int) Longs.constrainToRange(HeapShare.RESTORE.bytes() / (20 << 20), 1, 16);
 
   /** Lets each worker take items until none is left, and waits for all. Throws a worker's fault. */
   <T> void sideBySide(Collection<T> items, Consumer<Iterator<T>> worker) {

@@ -18,9 +18,12 @@ public record SaveLimits(
   private static final int SEGMENT_BYTES = 8 << 20;
   private static final long DAY_MS = Duration.ofDays(1).toMillis();
 
-  /** The limits for a node with this heap. Uploads take up to nine segments of it. */
+  /** Four segments are built at a time, five are uploaded, and three are read back. */
+  private static final int SEGMENTS_IN_MEMORY = 12;
+
+  /** The limits for a backup that may take this much heap. */
   public static SaveLimits forHeap(long heapBytes, Duration verifyEvery) {
-    int bytes = (int) Math.max(2 << 20, Math.min(SEGMENT_BYTES, heapBytes / 64));
+    int bytes = (int) Math.max(2 << 20, Math.min(SEGMENT_BYTES, heapBytes / SEGMENTS_IN_MEMORY));
     return new SaveLimits(bytes, 1_000, Duration.ofMinutes(1), verifyEvery);
   }
 

@@ -10,20 +10,16 @@ final class DispatcherMemory {
   /** A dispatcher's next keys have a pool of their own, so that large groups cannot stop it. */
   private static final long FIRST_KEY_BYTES = 32 << 10;
 
-  /** Keys may take the heap divided by this, and so may decoded batches. */
-  private static final int HEAP_SHARE = 20;
-
   private static final long UNIT_BYTES = 4 << 10;
 
   private final Slots firstKeyBytes;
   private final Slots keyBytes;
   private final Slots eventBytes;
 
-  DispatcherMemory(long heapBytes) {
-    long bytes = heapBytes / HEAP_SHARE;
-    firstKeyBytes = new Slots(bytes / 4);
-    keyBytes = new Slots(bytes - bytes / 4);
-    eventBytes = new Slots(bytes);
+  DispatcherMemory(long keyBytesMax, long eventBytesMax) {
+    firstKeyBytes = new Slots(keyBytesMax / 4);
+    keyBytes = new Slots(keyBytesMax - keyBytesMax / 4);
+    eventBytes = new Slots(eventBytesMax);
   }
 
   Share share(String user) {

@@ -4,6 +4,7 @@ import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.stream.AdmittedStream;
 import io.flotilla.node.broker.stream.RequestStream;
 import io.flotilla.node.budget.Budget;
+import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.coordinator.GroupTime;
 import io.flotilla.node.core.work.WorkChanges;
 import io.flotilla.node.model.Owners;
@@ -31,7 +32,8 @@ public final class Dispatchers {
   final WorkContext node;
   final GroupTime time;
   final Budget budget;
-  final DispatcherMemory memory = new DispatcherMemory(Runtime.getRuntime().maxMemory());
+  final DispatcherMemory memory =
+      new DispatcherMemory(HeapShare.WORK_KEYS.bytes(), HeapShare.WORK_EVENTS.bytes());
   final Slots unattended = new Slots(UNATTENDED_MAX);
 
   private final Map<Key, RunningDispatcher> running = new ConcurrentHashMap<>();

@@ -1,6 +1,7 @@
 package io.flotilla.node.coordinator.group;
 
 import com.google.protobuf.Message;
+import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.coordinator.CoordinatorRuntime;
 import io.flotilla.node.core.group.ConsumerGroupMachine;
 import io.flotilla.node.core.group.GroupImage;
@@ -26,7 +27,7 @@ import java.util.function.Supplier;
  */
 public final class GroupCoordinators {
 
-  private static final long JOINING_BYTES_MAX = 32 << 20;
+  private static final long JOINING_BYTES_MAX = HeapShare.KAFKA_JOINS.bytes();
 
   private final List<GroupShard> shards; // by partition number
 

@@ -1,5 +1,6 @@
 package io.flotilla.node.coordinator.group;
 
+import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.coordinator.Shard;
 import io.flotilla.node.coordinator.ShardContext;
 import io.flotilla.node.coordinator.Timers;
@@ -7,6 +8,7 @@ import io.flotilla.node.core.group.ConsumerGroupMachine;
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.metrics.Latency;
+import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
@@ -69,6 +71,7 @@ final class GroupShard implements Shard {
   private MetadataImage refreshed = MetadataImage.EMPTY;
 
   private long refreshPauseEndMs;
+  private boolean warnedOfHeap;
 
   GroupShard(
       ShardContext context,
@@ -109,6 +112,24 @@ final class GroupShard implements Shard {
     grpc.changed(names);
     names.forEach(kafka::settle);
     names.forEach(this::measureRebalance);
+    checkHeap();
+  }
+
+  /**
+   * The limit on groups must be equal on all replicas, so a node with a small heap can only warn.
+   */
+  private void checkHeap() {
+    ConsumerGroupMachine open = machine.get();
+    long planned = HeapShare.RESERVE.bytes() / Coordinators.COUNT;
+    if (!warnedOfHeap && open != null && open.heapBytes() > planned) {
+      warnedOfHeap = true;
+      LOG.warn(
+          "consumer groups take more heap than planned: delete unused ones, or raise -Xmx"
+              + " coordinator={} bytes={} planned={}",
+          context.number(),
+          open.heapBytes(),
+          planned);
+    }
   }
 
   private void measureRebalance(String name) {

@@ -61,6 +61,7 @@ public final class ConsumerGroupMachine implements ShardMachine {
   private final SortedSet<String> changed = new TreeSet<>();
   private final GroupMemory memory = new GroupMemory();
   private volatile long generationFloor;
+  private volatile long heapBytes;
   private volatile Map<String, GroupImage> images = Map.of();
 
   /** See {@link Loader#load}. */
@@ -77,6 +78,7 @@ public final class ConsumerGroupMachine implements ShardMachine {
     Map<String, GroupImage> first = new HashMap<>();
     groups.forEach((name, group) -> first.put(name, group.image()));
     images = Collections.unmodifiableMap(first);
+    heapBytes = memory.total();
   }
 
   private static boolean hasRows(View view, long coordinator) {
@@ -129,6 +131,11 @@ public final class ConsumerGroupMachine implements ShardMachine {
   /** The consumer groups by name, as last published. Safe to call from any thread. */
   public Map<String, GroupImage> images() {
     return images;
+  }
+
+  /** The estimated heap of all consumer groups. Safe to call from any thread. */
+  public long heapBytes() {
+    return heapBytes;
   }
 
   /** The generation in which a new group would be born. Safe to call from any thread. */
@@ -381,6 +388,7 @@ public final class ConsumerGroupMachine implements ShardMachine {
       }
     }
     images = Collections.unmodifiableMap(next);
+    heapBytes = memory.total();
     List<String> names = List.copyOf(changed);
     changed.clear();
     listener.accept(names);

@@ -26,6 +26,10 @@ final class GroupMemory {
   private final Map<Long, Long> byOwner = new HashMap<>();
   private long total;
 
+  long total() {
+    return total;
+  }
+
   /** Replaces what was charged for a group with the size of its rows; null if it is gone. */
   void measure(String name, @Nullable ConsumerGroup group) {
     Map<Long, Long> before = byGroup.remove(name);

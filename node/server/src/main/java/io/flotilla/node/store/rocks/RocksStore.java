@@ -1,6 +1,7 @@
 package io.flotilla.node.store.rocks;
 
 import io.flotilla.fsync.DurableFiles;
+import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.store.CorruptStoreException;
 import io.flotilla.node.store.OverlayBatch;
 import io.flotilla.node.store.Snapshot;
@@ -41,8 +42,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class RocksStore implements Store {
 
-  /** Compacting a batch of 16 MiB takes up to a third of this. */
-  private static final long HEAP_PER_LARGE_BATCH = 256 << 20;
+  /** Compacting a batch of 16 MiB takes up to this much heap. */
+  private static final long HEAP_PER_LARGE_BATCH = 85 << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(RocksStore.class);
 
@@ -55,8 +56,7 @@ public final class RocksStore implements Store {
   private final ReadOptions read = new ReadOptions().setVerifyChecksums(true);
   private final ReferenceCount uses = new ReferenceCount();
   private final Semaphore largeBatches =
-      new Semaphore(
-          (int) Math.max(1, Runtime.getRuntime().maxMemory() / HEAP_PER_LARGE_BATCH), true);
+      new Semaphore((int) Math.max(1, HeapShare.RESERVE.bytes() / HEAP_PER_LARGE_BATCH), true);
   private final AtomicLong bytesSinceFlush = new AtomicLong();
   private final RocksWrites writes;
   private final RocksReclaim reclaim;

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class DispatcherMemoryTest {
   private static final long KEY_BYTES = 4 << 20;
 
-  private final DispatcherMemory memory = new DispatcherMemory(20 * KEY_BYTES);
+  private final DispatcherMemory memory = new DispatcherMemory(KEY_BYTES, KEY_BYTES);
 
   /** Adds keys until there is no room, or until the limit. Returns their bytes. */
   private static long fill(DispatcherMemory.Share share, long limit) {

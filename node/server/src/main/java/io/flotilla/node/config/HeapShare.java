@@ -1,0 +1,53 @@
+package io.flotilla.node.config;
+
+/**
+ * The division of the heap. Limits that are chosen one by one add up to more than there is, so each
+ * large cache and queue takes its size from this table, whose shares add up to 100 %. {@link
+ * MemoryPlan} applies the settings that override a share.
+ */
+public enum HeapShare {
+  /** Open calls and their requests, also while these wait for a partition or a coordinator. */
+  CALLS(25),
+  /** Raft entries that are not applied yet, or not yet sent to every follower. */
+  RAFT_CACHE(17),
+  /** The index of the Raft entries that are kept on disk for absent replicas. */
+  RAFT_INDEX(10),
+  /** Segments that the backup builds, uploads or reads back. */
+  BACKUP(10),
+  /** Segments and manifests that a restore reads. */
+  RESTORE(8),
+  /** Blocks of evicted events that were loaded from the bucket for readers. */
+  EVICTED_BLOCKS(4),
+  /** The newest batches of partitions whose end is being read. */
+  TAIL_CACHE(3),
+  /** The state of recently active producers. */
+  PRODUCER_CACHE(1),
+  /** The keys that wait in work groups. */
+  WORK_KEYS(4),
+  /** The batches that work groups have decoded. */
+  WORK_EVENTS(3),
+  /** Members of Kafka's classic groups that are joining. */
+  KAFKA_JOINS(3),
+  /** Commands that wait for a coordinator's log. */
+  COORDINATOR_COMMANDS(2),
+  /** Metadata, consumer groups, connections, and short tasks such as a step of compaction. */
+  RESERVE(10);
+
+  /** The maximum heap of this process. */
+  public static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+
+  private final int percent;
+
+  HeapShare(int percent) {
+    this.percent = percent;
+  }
+
+  /** This share of the process's heap. */
+  public long bytes() {
+    return of(HEAP_BYTES);
+  }
+
+  long of(long heapBytes) {
+    return heapBytes * percent / 100;
+  }
+}

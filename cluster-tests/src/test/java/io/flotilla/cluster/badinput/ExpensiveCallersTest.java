@@ -180,7 +180,10 @@ class ExpensiveCallersTest {
     Frames frames = new Frames(ownerOfEvent("halves", piece)).acknowledgeSettings();
     frames.repeat(
         220,
-        f -> f.call(PUBLISH).announce(10 << 20).repeat(30, g -> g.onStream(Frames.DATA, piece)));
+        f ->
+            f.call(PUBLISH + "Stream")
+                .announce(10 << 20)
+                .repeat(30, g -> g.onStream(Frames.DATA, piece)));
 
     assertStopped(EVICTED, frames);
   }

@@ -36,6 +36,16 @@ public final class Account implements Executor, AutoCloseable {
     return ledger.held(leaf.caller, pool) > ledger.limit(pool) / 2;
   }
 
+  /**
+   * Whether the caller may begin to send a further large request. Its requests must fit the buffers
+   * while they arrive, and leave heap for its readers, which would otherwise close their
+   * connection.
+   */
+  public boolean maySendMore() {
+    long bytesMax = Math.min(ledger.limit(Pool.HEAP) / 3, ledger.limit(Pool.BUFFERS) / 2);
+    return ledger.held(leaf.caller, Pool.HEAP) < bytesMax && !holdsMost(Pool.BUFFERS);
+  }
+
   /** Closes the caller's oldest connections, at its busiest address, until it holds this much. */
   public void shrinkTo(Pool pool, long amount) {
     synchronized (ledger) {

@@ -13,6 +13,7 @@ import io.flotilla.node.grpc.call.FaultBarrier;
 import io.flotilla.node.grpc.call.Parsing;
 import io.flotilla.node.grpc.peer.PeerAccess;
 import io.flotilla.node.model.IdentityCheck;
+import io.flotilla.node.net.SocketBuffers;
 import io.flotilla.node.security.NodeSecurity;
 import io.grpc.BindableService;
 import io.grpc.Server;
@@ -128,6 +129,7 @@ public final class GrpcServer {
     Executor eventLoop = Runnable::run;
     return ClientPortTls.server(new InetSocketAddress(config.host(), config.port()), security)
         .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_SIZES)
+        .withChildOption(ChannelOption.ALLOCATOR, SocketBuffers.ALLOCATOR)
         .executor(eventLoop)
         .callExecutor(ChargedCall::begin)
         .decompressorRegistry(Deflate.known())

@@ -7,6 +7,7 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.ca.NodeTls;
 import io.flotilla.node.net.Payer;
 import io.flotilla.node.net.SenderHeaders;
+import io.flotilla.node.net.SocketBuffers;
 import io.flotilla.node.security.NodeSecurity;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -18,6 +19,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -155,6 +157,7 @@ public final class PeerChannels implements AutoCloseable {
                 .trustManager(tls.trust())
                 .build();
     return NettyChannelBuilder.forAddress(host, port, credentials)
+        .withOption(ChannelOption.ALLOCATOR, SocketBuffers.ALLOCATOR)
         .intercept(peer)
         .intercept(headers)
         .maxInboundMessageSize(Math.max(messageBytesMax, BatchLimits.RESPONSE_BYTES_MAX))

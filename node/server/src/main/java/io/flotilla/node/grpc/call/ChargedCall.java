@@ -45,6 +45,12 @@ public final class ChargedCall extends HeldCall {
   /** gRPC splits binary headers at commas, so a few bytes can become megabytes. */
   private static final int HEADERS_MAX = 1000;
 
+  /** Smaller requests arrive in a few frames, so they are charged only when they are parsed. */
+  private static final int LARGE_REQUEST_BYTES = 64 << 10;
+
+  /** A connection may always have this many large requests, if the heap has room for them. */
+  private static final int LARGE_CALLS_FEW = 4;
+
   private final ClientConnection connection;
   private final UnparsedFrames unparsed;
   private final AtomicLong handledBytes = new AtomicLong();
@@ -60,6 +66,11 @@ public final class ChargedCall extends HeldCall {
   private boolean begun;
   private @Nullable Holding stream;
   private @Nullable FlotillaException rejection;
+
+  // Written on the event loop before the request is parsed.
+  private boolean awaitsUnaryRequest;
+  private long announcedBytes;
+  private boolean requestRejected;
 
   // Confined to gRPC's callbacks.
   private long requestBytes;
@@ -139,7 +150,42 @@ public final class ChargedCall extends HeldCall {
       rejection = CallAccount.full();
       return null;
     }
+    awaitsUnaryRequest =
+        method.getType() == MethodDescriptor.MethodType.UNARY && !Parsing.isBetweenNodes(method);
     return this::executeCallbacks;
+  }
+
+  /** True once, for the first DATA frame of a client's unary call. */
+  boolean takeFirstFrame() {
+    boolean first = awaitsUnaryRequest;
+    awaitsUnaryRequest = false;
+    return first;
+  }
+
+  /**
+   * Reserves heap for a large request as soon as its size is known, or rejects it. HTTP/2
+   * interleaves the requests of a connection. Hundreds of them would fill the buffers before one is
+   * complete, and do so again after each reconnect. A connection's only large request needs no
+   * reservation, which might not fit the small limit before its login.
+   */
+  void announced(long bytes) {
+    if (bytes <= LARGE_REQUEST_BYTES) {
+      return;
+    }
+    int others = connection.largeCalls.get();
+    if (others > 0) {
+      if ((others >= LARGE_CALLS_FEW && !account.maySendMore()) || !heap.tryAdd(bytes)) {
+        requestRejected = true;
+        return;
+      }
+      announcedBytes = bytes;
+    }
+    connection.largeCalls.incrementAndGet();
+    whenEnded(connection.largeCalls::decrementAndGet);
+  }
+
+  boolean isRequestRejected() {
+    return requestRejected;
   }
 
   /** Why the call must not start; null if it may. */
@@ -246,7 +292,12 @@ public final class ChargedCall extends HeldCall {
 
   /** Like {@link #reserve}, for the request that is being parsed. */
   void reserveForRequest(long bytes) {
-    reserve(bytes);
+    if (requestRejected) {
+      throw CallAccount.full();
+    }
+    long reserved = Math.min(bytes, announcedBytes);
+    reserve(bytes - reserved);
+    announcedBytes -= reserved;
     requestBytes += bytes;
   }
 

@@ -5,6 +5,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufHolder;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOutboundBuffer;
@@ -111,9 +112,6 @@ final class ChargedFrames extends Http2FrameListenerDecorator {
     }
   }
 
-  /**
-   * Copies the frame. It is a slice of a larger buffer, all of which one byte could keep in memory.
-   */
   @Override
   public int onDataRead(
       ChannelHandlerContext context, int id, ByteBuf data, int padding, boolean last)
@@ -121,6 +119,29 @@ final class ChargedFrames extends Http2FrameListenerDecorator {
     partialBytes = 0;
     int size = data.readableBytes();
     deliveredBytes += size;
+    ChargedCall call = http2.stream(id).getProperty(callKey);
+    boolean first = call != null && call.takeFirstFrame() && size >= UnparsedFrames.PREFIX_BYTES;
+    if (call != null && first) {
+      call.announced(data.getUnsignedInt(data.readerIndex() + 1));
+    }
+    if (call == null || !call.isRequestRejected()) {
+      return pass(context, id, data, padding, last);
+    }
+    // The frames of a rejected request are dropped, and an empty message takes its place at the
+    // end.
+    // An earlier error would make the client reset the stream, and many resets close a connection.
+    // Flow control counts the dropped bytes here, and the prefix when gRPC has read that message.
+    int dropped = size + padding - (first ? UnparsedFrames.PREFIX_BYTES : 0);
+    ByteBuf empty = Unpooled.wrappedBuffer(new byte[UnparsedFrames.PREFIX_BYTES]);
+    return dropped + (last ? pass(context, id, empty, 0, true) : 0);
+  }
+
+  /**
+   * Copies the frame. It is a slice of a larger buffer, all of which one byte could keep in memory.
+   */
+  private int pass(ChannelHandlerContext context, int id, ByteBuf data, int padding, boolean last)
+      throws Http2Exception {
+    int size = data.readableBytes();
     ChargedCall call = http2.stream(id).getProperty(callKey);
     if (call != null) {
       call.unparsed().received(size);

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The accounts of one connection to the client port. It starts as anonymous. A proxy may send calls
@@ -29,6 +30,9 @@ final class ClientConnection {
   private static final int CREDENTIALS_MAX = 64;
   private static final String NODES = "nodes";
   private static final String ANYBODY = "anybody";
+
+  /** The open unary calls with a large request. */
+  final AtomicInteger largeCalls = new AtomicInteger();
 
   private final Channel channel;
   private final Budget budget;

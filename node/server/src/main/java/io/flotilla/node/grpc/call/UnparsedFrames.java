@@ -9,7 +9,7 @@ import java.util.Deque;
 final class UnparsedFrames {
 
   /** The flag and the length before each gRPC message. */
-  private static final int PREFIX_BYTES = 5;
+  static final int PREFIX_BYTES = 5;
 
   private final Holding buffers;
 

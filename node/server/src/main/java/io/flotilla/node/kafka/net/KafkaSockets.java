@@ -10,6 +10,7 @@ import io.flotilla.node.kafka.call.Transport;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.net.ChargedSocket;
 import io.flotilla.node.net.ServerTls;
+import io.flotilla.node.net.SocketBuffers;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.text.DisplayFormat;
@@ -92,6 +93,7 @@ public final class KafkaSockets {
       var bound =
           new ServerBootstrap()
               .group(loops)
+              .childOption(ChannelOption.ALLOCATOR, SocketBuffers.ALLOCATOR)
               .channel(
                   Epoll.isAvailable()
                       ? EpollServerSocketChannel.class

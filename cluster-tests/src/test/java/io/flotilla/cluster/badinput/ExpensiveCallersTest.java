@@ -179,7 +179,7 @@ class ExpensiveCallersTest {
     byte[] piece = new byte[Frames.BYTES_MAX];
     Frames frames = new Frames(ownerOfEvent("halves", piece)).acknowledgeSettings();
     frames.repeat(
-        220,
+        300,
         f ->
             f.call(PUBLISH + "Stream")
                 .announce(10 << 20)

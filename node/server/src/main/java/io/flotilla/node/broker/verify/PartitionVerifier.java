@@ -40,6 +40,9 @@ final class PartitionVerifier {
   private static final int NARROWING = 8;
   private static final int SETTLING_ATTEMPTS = 100;
 
+  /** A large partition has thousands of pages. One hiccup must not end its comparison. */
+  private static final int SNAPSHOT_ATTEMPTS = 3;
+
   /** The limit on rereads of a range while replicas are at different stages of compaction. */
   private static final int COMPACTION_ATTEMPTS = 1_000;
 
@@ -104,8 +107,11 @@ final class PartitionVerifier {
       }
     }
     RowPosition page = RowDigester.START;
-    // A minority could neither commit a command nor decide what is correct.
-    while (page != null && 2 * comparing().size() > replicas.size()) {
+    // A minority could neither commit a command nor decide what is correct. And the repair of a
+    // damaged replica should not wait.
+    while (page != null
+        && 2 * comparing().size() > replicas.size()
+        && replicas.stream().noneMatch(VerifiedReplica::isDamaged)) {
       progress.reached(from, at, end);
       page = compareRows(page);
     }
@@ -310,14 +316,10 @@ final class PartitionVerifier {
 
   /** Compares a page of rows in a new snapshot. Returns the next page; null if there is none. */
   private @Nullable RowPosition compareRows(RowPosition from) {
-    OptionalLong id = takeSnapshot();
-    if (id.isEmpty()) {
+    DigestReplicaRequest request = takeSnapshot();
+    if (request == null) {
       return null;
     }
-    DigestReplicaRequest request =
-        request(0, 0, PIECE_BYTES).toBuilder().setSnapshotId(id.getAsLong()).build();
-    ask(comparing(), request).forEach(VerifiedReplica::numbers);
-    await(request, VerifiedReplica::hasSnapshot);
     comparing().stream()
         .filter(replica -> !replica.hasSnapshot())
         .forEach(replica -> rowsNotCompared(replica, "it lags behind the leader"));
@@ -346,17 +348,30 @@ final class PartitionVerifier {
         .orElse(null);
   }
 
-  private OptionalLong takeSnapshot() {
-    try {
-      return snapshot.apply(partition);
-    } catch (FlotillaException e) {
-      // The result must not say that all is equal. If it already names a bad replica, the others
-      // keep
-      // their verdicts, so that it can be rebuilt from them.
-      if (comparing().size() == replicas.size()) {
-        replicas.forEach(replica -> rowsNotCompared(replica, String.valueOf(e.getMessage())));
+  /** Returns the request for a new snapshot's rows; null if none could be taken. */
+  private @Nullable DigestReplicaRequest takeSnapshot() {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        OptionalLong id = snapshot.apply(partition);
+        if (id.isEmpty()) {
+          return null;
+        }
+        DigestReplicaRequest request =
+            request(0, 0, PIECE_BYTES).toBuilder().setSnapshotId(id.getAsLong()).build();
+        ask(comparing(), request).forEach(VerifiedReplica::numbers);
+        await(request, VerifiedReplica::hasSnapshot);
+        if (attempt == SNAPSHOT_ATTEMPTS
+            || comparing().stream().allMatch(VerifiedReplica::hasSnapshot)) {
+          return request;
+        }
+      } catch (FlotillaException e) {
+        if (attempt == SNAPSHOT_ATTEMPTS) {
+          if (comparing().size() == replicas.size()) { // The result must not say that all is equal.
+            replicas.forEach(replica -> rowsNotCompared(replica, String.valueOf(e.getMessage())));
+          }
+          return null;
+        }
       }
-      return OptionalLong.empty();
     }
   }
 

@@ -69,4 +69,10 @@ final class VerifiedReplica {
   ReplicaVerification toProto() {
     return found.build();
   }
+
+  boolean isDamaged() {
+    ReplicaVerdict verdict = toProto().getVerdict();
+    return verdict == ReplicaVerdict.REPLICA_VERDICT_CORRUPT
+        || verdict == ReplicaVerdict.REPLICA_VERDICT_DIFFERENT;
+  }
 }

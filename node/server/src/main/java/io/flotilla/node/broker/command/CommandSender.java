@@ -6,6 +6,7 @@ import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.Retrying;
 import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.node.core.machine.CommandKind;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.net.Payer;
@@ -46,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * ignored, and both are repeated in their order.
  */
 public final class CommandSender implements PartitionSender {
-  /** The timeout of one attempt for a client. It limits how long a hung node delays the request. */
+  /** The timeout of one attempt. It limits how long a hung node delays the request. */
   public static final Duration ATTEMPT_MAX = Duration.ofSeconds(3);
 
   /** Nodes of a lower feature level only know the call UpdateOffsets. */
@@ -114,11 +115,15 @@ public final class CommandSender implements PartitionSender {
     List<Proposal> proposals =
         commands.stream().map(one -> Proposal.newBuilder().setCommand(one).build()).toList();
     RequestContext context = RequestContext.ofNode(timeout, ownWork);
+    // A restore keeps the disks busy. Repeating its slow calls would only add to that.
+    boolean bulk =
+        commands.stream()
+            .anyMatch(one -> CommandKind.of(one).topic() == CommandKind.Topic.RESTORING);
     return send(
         proposals,
         all ->
             new Retrying(context, true)
-                .run(() -> attempt(all, context, timeout))
+                .run(() -> attempt(all, context, bulk ? timeout : ATTEMPT_MAX))
                 .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS));
   }
 
@@ -167,6 +172,8 @@ public final class CommandSender implements PartitionSender {
     List<CompletableFuture<Void>> calls = new ArrayList<>();
     open.forEach(
         (id, some) -> {
+          some.forEach(one -> one.lastError = null); // A timeout must not report an old rejection.
+
           try {
             new LeaderCall(router, context.direct())
                 .toLeader(
@@ -192,7 +199,7 @@ public final class CommandSender implements PartitionSender {
 
   private CompletableFuture<Void> sendTo(
       int node, List<Pending> commands, RequestContext context, Duration callMax) {
-    if (commands.isEmpty()) {
+    if (commands.stream().allMatch(one -> one.result.isDone())) { // Also if they were cancelled.
       return CompletableFuture.completedFuture(null);
     }
     List<Pending> first = commands.subList(0, fitting(commands));

@@ -121,7 +121,7 @@ final class FetchCall {
     ReadResult read = format.read(cursor, bytesMax(), context);
     context.account().release(bytesMax()); // The response is charged with its true size.
     // Evicted events exist, so the call waits for them whatever its max_wait_ms is.
-    if (cursor.isLoading() && await(cursor, waitMsMax)) {
+    if (cursor.isLoading() && context.isWanted() && await(cursor, waitMsMax)) {
       return;
     }
     if (request.getMaxWaitMs() == 0) {

@@ -61,6 +61,7 @@ final class GroupShard implements Shard {
 
   private final Supplier<@Nullable ConsumerGroupMachine> machine;
   private final Duration retention;
+  private long expiredNanos;
   private final Latency rebalanceTimes;
   private final Map<String, Long> rebalancingSinceNanos = new HashMap<>(); // by group
   private final Timers timers;
@@ -89,6 +90,7 @@ final class GroupShard implements Shard {
     this.updates = new TopicUpdates(context.number(), subscriptions, context.time(), this::propose);
     this.grpc = new GrpcCoordinator(this);
     this.kafka = new KafkaCoordinator(this, retention);
+    this.expiredNanos = context.time().nanos();
   }
 
   @Override
@@ -170,11 +172,15 @@ final class GroupShard implements Shard {
   }
 
   private void scheduleExpiry() {
-    timers.after(Math.min(retention.toMillis(), EXPIRE_EVERY_MS_MAX), "expire", this::expireUnused);
+    long elapsedMs = TimeUnit.NANOSECONDS.toMillis(context.time().nanos() - expiredNanos);
+    long everyMs = Math.min(retention.toMillis(), EXPIRE_EVERY_MS_MAX);
+    // It counts from the last check, so that frequent elections do not prevent all checks.
+    timers.after(Math.max(everyMs / 10, everyMs - elapsedMs), "expire", this::expireUnused);
   }
 
   /** Expires consumer groups, and topics in them, that have long been unused. */
   private void expireUnused() {
+    expiredNanos = context.time().nanos();
     scheduleExpiry();
     long beforeMs = context.time().unixMs() - retention.toMillis();
     MetadataImage now = metadata();

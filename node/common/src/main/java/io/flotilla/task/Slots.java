@@ -86,7 +86,7 @@ public final class Slots {
     for (Iterator<Map.Entry<String, Waiting>> all = waiting.entrySet().iterator();
         all.hasNext(); ) {
       Map.Entry<String, Waiting> one = all.next();
-      if (hasRoom(one.getKey(), one.getValue().count)) {
+      if (hasCapacity(one.getKey(), one.getValue().count)) {
         due.addAll(one.getValue().signals);
         all.remove();
       }
@@ -95,9 +95,9 @@ public final class Slots {
   }
 
   /** Runs the signal once, when the slots fit and the user holds at most half of what it may. */
-  public void awaitRoom(String user, long count, Runnable signal) {
+  public void awaitCapacity(String user, long count, Runnable signal) {
     synchronized (this) {
-      if (!hasRoom(user, count)) {
+      if (!hasCapacity(user, count)) {
         Waiting own = waiting.computeIfAbsent(user, any -> new Waiting());
         own.signals.add(signal);
         own.count = Math.max(own.count, count);
@@ -108,7 +108,7 @@ public final class Slots {
   }
 
   @GuardedBy("this")
-  private boolean hasRoom(String user, long count) {
+  private boolean hasCapacity(String user, long count) {
     long own = held.getOrDefault(user, 0L);
     long share = (max - used + own) / 2;
     return fits(user, count) && (user.isEmpty() ? used <= max / 2 : own <= share / 2);

@@ -8,7 +8,7 @@ import java.util.stream.LongStream;
  * login. It is 0 without a login. Stateless.
  */
 public final class Owners {
-  /** Explains {@link #hasRoom} in an error. */
+  /** Explains {@link #hasCapacity} in an error. */
   public static final String SHARE = "one user gets half of what the other users leave";
 
   private Owners() {}
@@ -29,14 +29,14 @@ public final class Owners {
    *
    * @param owners the owner of each row; read only if the table is at least half full
    */
-  public static boolean hasRoom(long caller, int rows, int rowsMax, LongStream owners) {
+  public static boolean hasCapacity(long caller, int rows, int rowsMax, LongStream owners) {
     int free = rowsMax - rows;
     return free > 0
         && (caller == 0 || rows < free || owners.filter(owner -> owner == caller).count() < free);
   }
 
   /** The same rule for an amount, such as bytes. */
-  public static boolean hasRoom(long caller, long own, long free) {
+  public static boolean hasCapacity(long caller, long own, long free) {
     return free > 0 && (caller == 0 || own < free);
   }
 }

@@ -47,7 +47,7 @@ record InFlightBytes(Slots partition, Slots node) {
   }
 
   /** Runs the signal once, when the user has room; immediately if it already has. */
-  void awaitRoom(String user, long bytes, Runnable signal) {
-    partition.awaitRoom(user, bytes, () -> node.awaitRoom(user, bytes, signal));
+  void awaitCapacity(String user, long bytes, Runnable signal) {
+    partition.awaitCapacity(user, bytes, () -> node.awaitCapacity(user, bytes, signal));
   }
 }

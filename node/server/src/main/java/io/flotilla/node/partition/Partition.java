@@ -233,8 +233,8 @@ public final class Partition {
   }
 
   /** After THROTTLED: runs the signal once when there is capacity. It must only hand work off. */
-  public void awaitRoom(AppendBatch batch, String user, Runnable signal) {
-    inFlight(CommandKind.Limit.EVENTS).awaitRoom(user, InFlightBytes.of(batch), signal);
+  public void awaitCapacity(AppendBatch batch, String user, Runnable signal) {
+    inFlight(CommandKind.Limit.EVENTS).awaitCapacity(user, InFlightBytes.of(batch), signal);
   }
 
   /**

@@ -133,10 +133,10 @@ final class EventCache {
   /** Frees the batches that have no room, or all if none was used for a while. */
   void endStep() {
     long bytesMax = nowMs - usedMs >= PAUSE_MS ? 0 : BYTES_MAX;
-    while (!oldestFirst.isEmpty() && (bytes > bytesMax || !log.hasRoomForEvents(bytes))) {
+    while (!oldestFirst.isEmpty() && (bytes > bytesMax || !log.hasCapacityForEvents(bytes))) {
       bytes -= requireNonNull(spans.remove(oldestFirst.remove())).bytes();
     }
-    var unused = log.hasRoomForEvents(bytes);
+    var unused = log.hasCapacityForEvents(bytes);
   }
 
   /** The range with an offset; null if this step can read no more. */

@@ -74,7 +74,7 @@ final class Scanner {
         walk(
             cursor,
             end,
-            offset -> ready.plain.size() < wanted && hasRoom(offset, step),
+            offset -> ready.plain.size() < wanted && hasCapacity(offset, step),
             step,
             (offset, key) -> {
               if (offset >= step.work.getScannedOffset()) {
@@ -86,13 +86,13 @@ final class Scanner {
             });
   }
 
-  private boolean hasRoom(long offset, WorkStep step) {
+  private boolean hasCapacity(long offset, WorkStep step) {
     boolean isNew = offset >= step.work.getScannedOffset();
     if (isNew && step.work.getOpenEvents() + unstored >= OPEN_MAX) {
       limit = "the limit of " + OPEN_MAX + " open events that wait for their keys is reached";
     } else if (isNew && step.work.getFailingEvents() >= FAILING_MAX) {
       limit = "the limit of " + FAILING_MAX + " failing events is reached";
-    } else if (!log.hasRoomForKeys(keys.bytes())) {
+    } else if (!log.hasCapacityForKeys(keys.bytes())) {
       limit = "the leader has no more memory for keys that wait: it needs a larger heap";
     }
     return limit.isEmpty() && unstored < UNSTORED_MAX;
@@ -113,7 +113,7 @@ final class Scanner {
     long end = Math.min(cursor, Math.max(step.work.getScannedOffset(), step.logStart));
     for (long next = keys.refillFrom(); next != KeyQueues.NONE; next = keys.refillFrom()) {
       long from = next;
-      int queuedMax = log.hasRoomForKeys(keys.bytes()) ? KeyQueues.QUEUED_MAX : 1;
+      int queuedMax = log.hasCapacityForKeys(keys.bytes()) ? KeyQueues.QUEUED_MAX : 1;
       int visitedMax = visited + REFILL_EVENTS;
       long reached =
           walk(

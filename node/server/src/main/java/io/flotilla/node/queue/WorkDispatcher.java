@@ -157,7 +157,7 @@ public final class WorkDispatcher {
     grants.serve(takers, step);
     offers.offer(byMember.values(), grants.mayLease(), step);
     events.endStep();
-    var unused = log.hasRoomForKeys(keys.bytes());
+    var unused = log.hasCapacityForKeys(keys.bytes());
     boolean more = scansOn || events.isStepFull() || !requests.isEmpty() || !takers.isEmpty();
     wakeMs = more ? nowMs : nextTimer(step);
     return finish(step);

@@ -34,8 +34,8 @@ public interface WorkLog {
   @Nullable Batches read(long offset);
 
   /** Asks for this much heap for keys and offsets, in total. A lower amount gives some back. */
-  boolean hasRoomForKeys(long bytes);
+  boolean hasCapacityForKeys(long bytes);
 
   /** The same for decoded batches. */
-  boolean hasRoomForEvents(long bytes);
+  boolean hasCapacityForEvents(long bytes);
 }

@@ -34,7 +34,7 @@ class InFlightBytesTest {
     bytes.tryTake("", 40);
     bytes.tryTake("", 60);
 
-    bytes.awaitRoom("", 1, () -> signals.add("room"));
+    bytes.awaitCapacity("", 1, () -> signals.add("room"));
     bytes.giveBack("", 40);
     assertThat(signals).isEmpty();
     bytes.giveBack("", 60);
@@ -60,8 +60,8 @@ class InFlightBytesTest {
   void aUserWaitsOnlyForItsOwnShare() {
     bytes.tryTake("mallory", 50);
     bytes.tryTake("victor", 25);
-    bytes.awaitRoom("mallory", 10, () -> signals.add("mallory"));
-    bytes.awaitRoom("victor", 10, () -> signals.add("victor"));
+    bytes.awaitCapacity("mallory", 10, () -> signals.add("mallory"));
+    bytes.awaitCapacity("victor", 10, () -> signals.add("victor"));
 
     bytes.giveBack("victor", 15);
     assertThat(signals).containsExactly("victor");

@@ -31,7 +31,7 @@ class InFlightSharesTest extends PartitionSetFixture {
       refused = orders.append(large, "");
     }
     CountDownLatch room = new CountDownLatch(1);
-    orders.awaitRoom(large, "", room::countDown);
+    orders.awaitCapacity(large, "", room::countDown);
 
     assertThatThrownBy(refused::join)
         .cause()

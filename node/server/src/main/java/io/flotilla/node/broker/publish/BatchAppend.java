@@ -51,11 +51,11 @@ final class BatchAppend {
   /**
    * The call that a batch belongs to.
    *
-   * @param waitsForRoom whether a batch waits while too many bytes are in flight to its partition;
-   *     otherwise it fails with THROTTLED
+   * @param waitsForCapacity whether a batch waits while too many bytes are in flight to its
+   *     partition; otherwise it fails with THROTTLED
    */
   record Sender(
-      PublishContext node, RequestContext context, Executor executor, boolean waitsForRoom) {}
+      PublishContext node, RequestContext context, Executor executor, boolean waitsForCapacity) {}
 
   /**
    * Completes when the batch is proposed, forwarded or rejected. The next one cannot overtake it.
@@ -167,10 +167,10 @@ final class BatchAppend {
     CompletableFuture<Ack> appended =
         partition.append(command, user).thenApply(done -> ack(partition.id(), done));
     AppendTrace.endWith(appending, appended);
-    if (sender.waitsForRoom && isThrottled(appended)) {
+    if (sender.waitsForCapacity && isThrottled(appended)) {
       CompletableFuture<TopicInfo> room = new CompletableFuture<>();
       after(room, this::attempt);
-      partition.awaitRoom(command, user, () -> room.complete(topic));
+      partition.awaitCapacity(command, user, () -> room.complete(topic));
     } else {
       end(appended);
     }

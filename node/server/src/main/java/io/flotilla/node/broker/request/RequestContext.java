@@ -172,10 +172,10 @@ public record RequestContext(
               try {
                 account.reserve(bytes);
                 charged[0] += bytes;
-              } catch (FlotillaException noRoom) {
+              } catch (FlotillaException noCapacity) {
                 overdraws[0] = overdraft.tryAcquire();
                 if (!overdraws[0]) {
-                  throw noRoom;
+                  throw noCapacity;
                 }
               }
             }
@@ -208,8 +208,8 @@ public record RequestContext(
     long bytes = count * PARTITION_BYTES;
     try {
       account.reserve(bytes);
-    } catch (FlotillaException noRoom) {
-      return CompletableFuture.failedFuture(noRoom);
+    } catch (FlotillaException noCapacity) {
+      return CompletableFuture.failedFuture(noCapacity);
     }
     return requests.get().whenComplete((done, thrown) -> account.release(bytes));
   }

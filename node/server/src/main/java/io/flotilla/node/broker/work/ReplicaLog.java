@@ -77,12 +77,12 @@ final class ReplicaLog implements WorkLog {
   }
 
   @Override
-  public boolean hasRoomForKeys(long bytes) {
+  public boolean hasCapacityForKeys(long bytes) {
     return memory.resizeKeys(bytes);
   }
 
   @Override
-  public boolean hasRoomForEvents(long bytes) {
+  public boolean hasCapacityForEvents(long bytes) {
     return memory.resizeEvents(bytes);
   }
 

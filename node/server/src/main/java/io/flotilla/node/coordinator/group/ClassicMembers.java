@@ -110,7 +110,8 @@ final class ClassicMembers {
     }
     LongStream owners = others.stream().mapToLong(one -> one.row.getOwner());
     if (before == null
-        && !Owners.hasRoom(member.row.getOwner(), others.size(), GroupLimits.MEMBERS_MAX, owners)) {
+        && !Owners.hasCapacity(
+            member.row.getOwner(), others.size(), GroupLimits.MEMBERS_MAX, owners)) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_GROUP_LIMIT,
           "a group has at most " + GroupLimits.MEMBERS_MAX + " members, and " + Owners.SHARE);

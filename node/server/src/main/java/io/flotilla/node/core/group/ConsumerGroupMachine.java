@@ -298,7 +298,7 @@ public final class ConsumerGroupMachine implements ShardMachine {
     // A user's share depends on the order in which groups are created, which a restore changes.
     long owner = command.hasImportGroup() ? 0 : creator(command);
     LongStream owners = groups.values().stream().mapToLong(each -> each.row().getOwner());
-    if (!Owners.hasRoom(owner, groups.size(), GroupLimits.GROUPS_MAX, owners)) {
+    if (!Owners.hasCapacity(owner, groups.size(), GroupLimits.GROUPS_MAX, owners)) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_GROUP_LIMIT,
           "its coordinator has "

@@ -92,7 +92,7 @@ public final class GroupLimits {
   }
 
   private static boolean hasCapacity(long owner, Collection<ConsumerGroup> in, int membersMax) {
-    return Owners.hasRoom(
+    return Owners.hasCapacity(
         owner,
         in.stream().mapToInt(group -> group.members.size()).sum(),
         membersMax,

@@ -48,7 +48,7 @@ final class GroupMemory {
   void require(long owner, long bytes) {
     long own = byOwner.getOrDefault(owner, 0L);
     long free = GroupLimits.COORDINATOR_BYTES_MAX - total;
-    if (bytes > 0 && !Owners.hasRoom(owner, own + bytes, free - bytes)) {
+    if (bytes > 0 && !Owners.hasCapacity(owner, own + bytes, free - bytes)) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_GROUP_LIMIT,
           "the groups of its coordinator would take too much memory; the limit is "

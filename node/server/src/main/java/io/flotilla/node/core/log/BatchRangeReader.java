@@ -55,7 +55,7 @@ final class BatchRangeReader {
   /** Reads without the store's checksums. False if the next batch is missing or damaged. */
   private boolean addUnchecked(long end) {
     try (View.Cursor rows = view.scanUnchecked(Table.EVENTS, key(next), key(end))) {
-      while (next < end && hasRoom()) {
+      while (next < end && hasCapacity()) {
         if (!rows.next() || Keys.number(rows.key(), 1) != next) {
           return false;
         }
@@ -73,13 +73,13 @@ final class BatchRangeReader {
       if (!more || Keys.number(rows.key(), 1) > next) {
         addAround();
       }
-      while (next < end && hasRoom()) {
+      while (next < end && hasCapacity()) {
         long offset = more ? Keys.number(rows.key(), 1) : end;
         if ((offset > next && !mayLack(offset)) || !more) {
           return;
         }
         add(offset, rows.value());
-        more = hasRoom() && rows.next();
+        more = hasCapacity() && rows.next();
       }
     }
   }
@@ -113,16 +113,16 @@ final class BatchRangeReader {
   }
 
   /** Whether another batch of the last one's size fits. Moving the cursor reads an entire row. */
-  private boolean hasRoom() {
+  private boolean hasCapacity() {
     return batches.isEmpty() || bytes + lastBytes <= maxBytes;
   }
 
   private void add(long offset, byte[] row) {
     lastBytes = row.length;
-    if (hasRoom()) {
+    if (hasCapacity()) {
       StoredBatch batch = BatchRows.checked(prefix.partition(), offset, row);
       lastBytes += BatchCodec.savedBytes(batch.getBatch());
-      if (hasRoom()) {
+      if (hasCapacity()) {
         batches.add(batch);
         next = BatchOffsets.next(batch);
       }

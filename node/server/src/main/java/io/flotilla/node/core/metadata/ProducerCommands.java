@@ -65,7 +65,7 @@ record ProducerCommands(MetadataState state) {
 
   private void requireCapacity(long owner) {
     List<NamedProducerState> all = state.producers().named();
-    if (!Owners.hasRoom(
+    if (!Owners.hasCapacity(
         owner,
         all.size(),
         MetadataLimits.PRODUCER_NAMES_MAX,

@@ -119,7 +119,10 @@ public final class CommittedOffsetTable {
     if (now != null && now.hasWork() && ofConsumer) {
       return refused(ErrorReason.ERROR_REASON_GROUP_KIND, now);
     }
-    if (stored == null && !command.hasDelete() && !changesWork && !hasRoom(command.getOwner())) {
+    if (stored == null
+        && !command.hasDelete()
+        && !changesWork
+        && !hasCapacity(command.getOwner())) {
       return refused(ErrorReason.ERROR_REASON_GROUP_LIMIT, null);
     }
     return switch (command.getActionCase()) {
@@ -180,8 +183,8 @@ public final class CommittedOffsetTable {
         : now.getGeneration() > command.getGeneration();
   }
 
-  private boolean hasRoom(long owner) {
-    return Owners.hasRoom(owner, rowsOf.getOrDefault(owner, 0), COUNT_MAX - rows);
+  private boolean hasCapacity(long owner) {
+    return Owners.hasCapacity(owner, rowsOf.getOrDefault(owner, 0), COUNT_MAX - rows);
   }
 
   private void count(OffsetState row, int change) {

@@ -291,13 +291,13 @@ final class SimLeader {
     }
 
     @Override
-    public boolean hasRoomForKeys(long bytes) {
+    public boolean hasCapacityForKeys(long bytes) {
       return bytes == 0 || world.nowMs >= noMemoryUntilMs;
     }
 
     @Override
-    public boolean hasRoomForEvents(long bytes) {
-      return hasRoomForKeys(bytes);
+    public boolean hasCapacityForEvents(long bytes) {
+      return hasCapacityForKeys(bytes);
     }
   }
 }

@@ -122,6 +122,7 @@ nav:
           - Overview: internals/decisions/README.md
           - internals/decisions/raft.md
           - internals/decisions/storage.md
+          - internals/decisions/partitions.md
           - internals/decisions/clocks.md
           - internals/decisions/groups.md
           - internals/decisions/queues.md

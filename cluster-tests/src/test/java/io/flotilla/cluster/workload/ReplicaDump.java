@@ -1,5 +1,7 @@
 package io.flotilla.cluster.workload;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.common.collect.Iterators;
 import io.flotilla.cluster.check.History;
 import io.flotilla.cluster.check.Seen;
@@ -95,7 +97,8 @@ public final class ReplicaDump {
                 cluster.anyWire().admin().withDeadlineAfter(DUMP_SECONDS_MAX, TimeUnit.SECONDS);
             List<String> lagging = new ArrayList<>();
             for (var replica :
-                Iterators.getLast(admin.verifyPartition(request)).getReplicasList()) {
+                requireNonNull(Iterators.getLast(admin.verifyPartition(request)))
+                    .getReplicasList()) {
               switch (replica.getVerdict()) {
                 case REPLICA_VERDICT_EQUAL -> {}
                 case REPLICA_VERDICT_BEHIND, REPLICA_VERDICT_UNREACHABLE ->

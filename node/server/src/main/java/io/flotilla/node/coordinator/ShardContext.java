@@ -28,6 +28,7 @@ import org.slf4j.LoggerFactory;
  * <p>Confined to flotilla-coordinator, on which its futures complete, unless a method says
  * otherwise.
  */
+@SuppressWarnings("UndefinedEquals") // futures are compared by identity
 public final class ShardContext {
   private static final Logger LOG = LoggerFactory.getLogger(ShardContext.class);
 

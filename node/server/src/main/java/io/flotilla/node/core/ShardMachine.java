@@ -29,6 +29,8 @@ public interface ShardMachine {
   /** Loads a machine from its rows. */
   interface Loader<M> {
     /**
+     * Loads the state from its rows.
+     *
      * @param listener called on the apply thread with the keys whose state has changed, such as
      *     names of consumer groups; must not block
      * @param meter runs work immediately, and may charge its CPU time to the given owner

@@ -117,18 +117,9 @@ final class PartitionLedger {
       case COMMITTED_OFFSET ->
           committedOffsets.committed(
               Math.max(timeMs, lastMs), command.getCommittedOffset(), outcome, start, end, groups);
-      case BEGIN_BACKUP,
-          ADD_SEGMENT,
-          END_BACKUP,
-          EVICT,
-          IMPORT_BATCHES,
-          IMPORT_OFFSETS,
-          IMPORT_WORK ->
-          throw new IllegalStateException("the backup has its own simulation");
-      case SCHEDULE, PUBLISH_DUE, IMPORT_SCHEDULED ->
-          throw new IllegalStateException("scheduled events have their own simulation");
-      case DROP, CONSUMER_GROUP, COMMAND_NOT_SET ->
-          throw new IllegalStateException("no command of a log");
+      default ->
+          throw new IllegalStateException(
+              "this simulation does not model " + command.getCommandCase());
     }
     return false;
   }

@@ -2,7 +2,6 @@ package io.flotilla.node.backup.save;
 
 import static java.util.Objects.requireNonNull;
 
-import com.google.common.collect.Iterables;
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.SegmentFile;
 import io.flotilla.node.core.log.EvictedPart;
@@ -261,7 +260,7 @@ final class Rewrites {
     /** Where its next segment begins; -1 if the log has changed, so that it must begin again. */
     long next(LogReader reader, PartitionState state) {
       Segment first = uploaded.get(0);
-      long next = Iterables.getLast(uploaded).getEndOffset();
+      long next = uploaded.get(uploaded.size() - 1).getEndOffset();
       boolean valid =
           !isStale(first, state)
               && state.getLocalStartOffset() <= first.getFirstOffset()

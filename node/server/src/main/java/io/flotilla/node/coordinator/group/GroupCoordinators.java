@@ -94,6 +94,7 @@ public final class GroupCoordinators {
   }
 
   /** Serves a Kafka client. Completes on the coordinators' thread. */
+  @SuppressWarnings("FutureReturnValueIgnored") // thenCompose takes the inner future
   public CompletableFuture<KafkaCallResponse> call(KafkaCallRequest request) {
     GroupShard shard = shard(request.getGroup());
     Supplier<CompletableFuture<KafkaCallResponse>> call = () -> shard.kafka.call(request);

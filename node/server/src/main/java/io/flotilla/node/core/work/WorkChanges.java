@@ -109,6 +109,8 @@ public final class WorkChanges {
   }
 
   /**
+   * Applies a dispatcher's command.
+   *
    * @throws FlotillaException INVALID_ARGUMENT if the command does not fit the rows
    */
   public void apply(WorkCommand command) {

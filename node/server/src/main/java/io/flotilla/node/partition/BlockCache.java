@@ -88,7 +88,7 @@ public final class BlockCache implements AutoCloseable {
 
   private final long bytesMax;
   private final Time time;
-  private final Slots room;
+  private final Slots capacity;
   private final ThreadPoolExecutor threads;
   private final TaskThread timer =
       new TaskThread("flotilla-evicted-timer", "could not release blocks; retrying");
@@ -118,7 +118,7 @@ public final class BlockCache implements AutoCloseable {
   BlockCache(long bytesMax, Time time) {
     this.bytesMax = bytesMax;
     this.time = time;
-    this.room = new Slots(bytesMax);
+    this.capacity = new Slots(bytesMax);
     this.threads =
         new ThreadPoolExecutor(
             THREADS,
@@ -168,7 +168,7 @@ public final class BlockCache implements AutoCloseable {
     if (threads.isShutdown()) {
       throw FlotillaException.notLeader("this node is stopping", null);
     }
-    if (!room.tryAcquire(user, block.bytes())) {
+    if (!capacity.tryAcquire(user, block.bytes())) {
       return null;
     }
     Entry entry = new Entry(user, block.bytes());
@@ -193,7 +193,7 @@ public final class BlockCache implements AutoCloseable {
   synchronized boolean readAhead(Block block, String user) {
     return held.containsKey(block.key())
         || (refused.isEmpty()
-            && room.used() + block.bytes() <= bytesMax / 2
+            && capacity.used() + block.bytes() <= bytesMax / 2
             && find(block, user) != null);
   }
 
@@ -249,7 +249,7 @@ public final class BlockCache implements AutoCloseable {
       return;
     }
     held.remove(key);
-    room.release(entry.user, entry.bytes);
+    capacity.release(entry.user, entry.bytes);
     if (entry.batches != null) {
       entry.bytes += (long) OBJECT_BYTES * entry.batches.size();
       idle.put(key, entry);

@@ -62,21 +62,21 @@ final class LogDigester {
   }
 
   private void walk(long to, long maxBytes) {
-    boolean room = true;
+    boolean fits = true;
     try (View.Cursor rows =
         view.scan(Table.EVENTS, prefix.eventKey(reached), prefix.eventKey(to))) {
-      while (room && corrupt.isEmpty() && rows.next()) {
+      while (fits && corrupt.isEmpty() && rows.next()) {
         byte[] row = rows.value();
-        room = batches == 0 || bytes + decompressedBytes + row.length <= maxBytes;
-        if (room) {
+        fits = batches == 0 || bytes + decompressedBytes + row.length <= maxBytes;
+        if (fits) {
           add(Keys.number(rows.key(), 1), row);
         }
       }
     }
-    if (room && corrupt.isEmpty() && reached < to && to <= compactedOffset) {
+    if (fits && corrupt.isEmpty() && reached < to && to <= compactedOffset) {
       reached = to; // The rest of the range was removed by compaction.
     }
-    if (room && corrupt.isEmpty() && reached < to) {
+    if (fits && corrupt.isEmpty() && reached < to) {
       corrupt = "no batch holds offset " + reached;
     }
   }

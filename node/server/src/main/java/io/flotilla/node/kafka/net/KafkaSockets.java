@@ -138,8 +138,8 @@ public final class KafkaSockets {
       return;
     }
     Budget budget = broker.budget();
-    long room = budget.limit(Pool.CONNECTIONS) - budget.held(Pool.CONNECTIONS) + SPARE;
-    FrameChannel frames = new FrameChannel(channel, budget, Math.min(room, ANONYMOUS_MAX));
+    long capacity = budget.limit(Pool.CONNECTIONS) - budget.held(Pool.CONNECTIONS) + SPARE;
+    FrameChannel frames = new FrameChannel(channel, budget, Math.min(capacity, ANONYMOUS_MAX));
     Connection connection = connections.apply(listener, frames);
     frames.deliverTo(connection, security, tls);
     open.put(channel, connection);

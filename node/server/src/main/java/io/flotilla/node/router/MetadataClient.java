@@ -1,6 +1,5 @@
 package io.flotilla.node.router;
 
-
 import com.google.common.util.concurrent.ListenableFuture;
 import io.flotilla.node.controller.MetadataProposer;
 import io.flotilla.node.model.FlotillaException;

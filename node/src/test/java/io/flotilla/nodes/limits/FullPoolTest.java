@@ -1,8 +1,10 @@
 package io.flotilla.nodes.limits;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.net.HostAndPort;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.node.budget.Account;
 import io.flotilla.node.budget.Budget;
@@ -30,7 +32,12 @@ import io.flotilla.proto.v1.SubscribeRequest;
 import io.flotilla.proto.v1.SubscribeResponse;
 import io.flotilla.proto.v1.Topic;
 import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Flags;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2FrameTypes;
 import io.grpc.stub.StreamObserver;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.Collections;
@@ -311,5 +318,40 @@ class FullPoolTest extends ClusterFixture {
     stream.onNext(batch(topic, Compression.COMPRESSION_ZSTD));
     stream.onCompleted();
     responses.awaitEnd();
+  }
+
+  @Test
+  void requestsThatAreOnlyAnnouncedSoonHoldNothing() throws IOException {
+    HostAndPort node = HostAndPort.fromString(cluster.channel(1).authority());
+    try (Socket socket = new Socket(node.getHost(), node.getPort())) {
+      var out = new DataOutputStream(socket.getOutputStream());
+      out.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+      frame(out, Http2FrameTypes.SETTINGS, 0, "");
+      String headers =
+          header(":method", "POST")
+              + header(":scheme", "http")
+              + header(":path", "/flotilla.v1.ProducerService/Publish")
+              + header("content-type", "application/grpc")
+              + header("te", "trailers");
+      for (int stream = 1; stream <= 7; stream += 2) {
+        frame(out, Http2FrameTypes.HEADERS, stream, headers);
+        frame(out, Http2FrameTypes.DATA, stream, "\0\0\100\0\0"); // "4 MiB follow."
+      }
+
+      await().atMost(SOON).until(() -> budget(1).held(Pool.HEAP) > 12 << 20);
+      await().atMost(Duration.ofSeconds(15)).until(() -> budget(1).held(Pool.HEAP) < 4 << 20);
+    }
+  }
+
+  private static String header(String name, String value) {
+    return "\0" + (char) name.length() + name + (char) value.length() + value;
+  }
+
+  private static void frame(DataOutputStream out, byte type, int stream, String bytes)
+      throws IOException {
+    out.writeInt((bytes.length() << 8) + type);
+    out.writeByte(type == Http2FrameTypes.HEADERS ? Http2Flags.END_HEADERS : 0);
+    out.writeInt(stream);
+    out.writeBytes(bytes);
   }
 }

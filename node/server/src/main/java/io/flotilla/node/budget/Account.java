@@ -42,8 +42,9 @@ public final class Account implements Executor, AutoCloseable {
    * connection.
    */
   public boolean maySendMore() {
-    long bytesMax = Math.min(ledger.limit(Pool.HEAP) / 3, ledger.limit(Pool.BUFFERS) / 2);
-    return ledger.held(leaf.caller, Pool.HEAP) < bytesMax && !holdsMost(Pool.BUFFERS);
+    long idle = ledger.held(leaf.caller, Pool.STREAMS);
+    long bytesMax = Math.min((ledger.limit(Pool.HEAP) - idle) / 3, ledger.limit(Pool.BUFFERS) / 2);
+    return ledger.held(leaf.caller, Pool.HEAP) - idle < bytesMax && !holdsMost(Pool.BUFFERS);
   }
 
   /** Closes the caller's oldest connections, at its busiest address, until it holds this much. */

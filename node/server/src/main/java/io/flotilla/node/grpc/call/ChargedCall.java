@@ -24,7 +24,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -51,9 +53,13 @@ public final class ChargedCall extends HeldCall {
   /** A connection may always have this many large requests, if the heap has room for them. */
   private static final int LARGE_CALLS_FEW = 4;
 
+  private static final Executor AT_NEXT_CHECK =
+      CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS, Runnable::run);
+
   private final ClientConnection connection;
   private final UnparsedFrames unparsed;
   private final AtomicLong handledBytes = new AtomicLong();
+  private final AtomicLong announcedBytes = new AtomicLong();
   private volatile Account account;
   private volatile boolean loggedIn;
   private volatile boolean closed;
@@ -69,7 +75,7 @@ public final class ChargedCall extends HeldCall {
 
   // Written on the event loop before the request is parsed.
   private boolean awaitsUnaryRequest;
-  private long announcedBytes;
+
   private boolean requestRejected;
 
   // Confined to gRPC's callbacks.
@@ -178,10 +184,27 @@ public final class ChargedCall extends HeldCall {
         requestRejected = true;
         return;
       }
-      announcedBytes = bytes;
+      announcedBytes.set(bytes);
+      releaseIfStalled(0);
     }
     connection.largeCalls.incrementAndGet();
     whenEnded(connection.largeCalls::decrementAndGet);
+  }
+
+  /**
+   * Five bytes can announce megabytes. So the reservation ends unless a thirty-second of the
+   * request arrives between two checks. The request then pays only for what was sent.
+   */
+  private void releaseIfStalled(long receivedBefore) {
+    AT_NEXT_CHECK.execute(
+        () -> {
+          long received = unparsed.receivedBytes();
+          if (received - receivedBefore <= announcedBytes.get() / 32) {
+            release(announcedBytes.getAndSet(0));
+          } else if (announcedBytes.get() > 0) {
+            releaseIfStalled(received);
+          }
+        });
   }
 
   boolean isRequestRejected() {
@@ -295,9 +318,9 @@ public final class ChargedCall extends HeldCall {
     if (requestRejected) {
       throw CallAccount.full();
     }
-    long reserved = Math.min(bytes, announcedBytes);
+    long reserved = Math.min(bytes, announcedBytes.getAndUpdate(left -> Math.max(0, left - bytes)));
     reserve(bytes - reserved);
-    announcedBytes -= reserved;
+
     requestBytes += bytes;
   }
 

@@ -24,6 +24,9 @@ final class UnparsedFrames {
   private long parsedBytes;
 
   @GuardedBy("this")
+  private long receivedBytes;
+
+  @GuardedBy("this")
   private boolean closed;
 
   UnparsedFrames(Holding buffers) {
@@ -33,8 +36,13 @@ final class UnparsedFrames {
   synchronized void received(int frameBytes) {
     if (!closed) {
       frames.add(frameBytes);
+      receivedBytes += frameBytes;
       buffers.add((long) frameBytes + ChargedFrames.OBJECT_BYTES);
     }
+  }
+
+  synchronized long receivedBytes() {
+    return receivedBytes;
   }
 
   /** Records that a message is complete, and waits for a thread. */

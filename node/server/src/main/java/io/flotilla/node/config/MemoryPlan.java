@@ -202,7 +202,8 @@ public record MemoryPlan(
               + ": lower -Xmx, -XX:MaxDirectMemorySize or memory.store");
     }
     long heap = Stream.of(HeapShare.values()).mapToLong(share -> heap(config, share)).sum();
-    if (heap > machine.heapBytes) {
+    // The smallest pool for calls exceeds its share of a heap below 288 MiB by a little.
+    if (heap > machine.heapBytes + machine.heapBytes / 20) {
       warnings.add(
           "the limits on memory add up to "
               + mib(heap)

@@ -37,7 +37,7 @@ import java.util.List;
  *     too often; lower it to balance load sooner after a restart.
  * @param logKeepBytes Bytes of each group's Raft log that are kept for a replica that is down or
  *     behind, even on a full disk and after a restart. Fewer if the entries are so small that they
- *     would take an eighth of the heap. Default 128 MiB. Lower it on small disks with many groups.
+ *     would take a tenth of the heap. Default 128 MiB. Lower it on small disks with many groups.
  * @param logKeepBytesMax Bytes that all Raft logs of the node together may keep beyond {@code
  *     raft.log-keep-bytes}. They are freed before publishing would be refused. A replica that
  *     missed more is rebuilt from a peer. 0 = only what a running rebuild needs. Default: a tenth

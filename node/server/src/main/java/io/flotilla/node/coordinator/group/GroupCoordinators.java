@@ -27,7 +27,10 @@ import java.util.function.Supplier;
  */
 public final class GroupCoordinators {
 
-  private static final long JOINING_BYTES_MAX = HeapShare.KAFKA_JOINS.bytes();
+  /**
+   * One user gets half. If its largest possible group did not fit, that would rebalance for ever.
+   */
+  private static final long JOINING_BYTES_MAX = Math.max(32 << 20, HeapShare.KAFKA_JOINS.bytes());
 
   private final List<GroupShard> shards; // by partition number
 

@@ -42,8 +42,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class RocksStore implements Store {
 
-  /** Compacting a batch of 16 MiB takes up to this much heap. */
-  private static final long HEAP_PER_LARGE_BATCH = 85 << 20;
+  /**
+   * Compacting a batch of 16 MiB takes up to a third of this. Such batches are rare, and the
+   * reserve of the heap alone would make all Raft groups compact one at a time.
+   */
+  private static final long HEAP_PER_LARGE_BATCH = 256 << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(RocksStore.class);
 
@@ -56,7 +59,7 @@ public final class RocksStore implements Store {
   private final ReadOptions read = new ReadOptions().setVerifyChecksums(true);
   private final ReferenceCount uses = new ReferenceCount();
   private final Semaphore largeBatches =
-      new Semaphore((int) Math.max(1, HeapShare.RESERVE.bytes() / HEAP_PER_LARGE_BATCH), true);
+      new Semaphore((int) Math.max(1, HeapShare.HEAP_BYTES / HEAP_PER_LARGE_BATCH), true);
   private final AtomicLong bytesSinceFlush = new AtomicLong();
   private final RocksWrites writes;
   private final RocksReclaim reclaim;

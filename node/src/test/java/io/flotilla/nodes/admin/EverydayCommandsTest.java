@@ -367,7 +367,7 @@ class EverydayCommandsTest {
       var unused = producer.publish("brief", i, Event.of("a"));
     }
     producer.flush();
-    Logger logger = (Logger) LoggerFactory.getLogger("io.flotilla.node.partition");
+    Logger logger = (Logger) LoggerFactory.getLogger("io.flotilla.node.cleanup");
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.list = new CopyOnWriteArrayList<>();
     log.start();

@@ -144,12 +144,13 @@ class RemovedEventsTest {
               .getMetadataLeader();
       var deletion =
           AdminServiceGrpc.newFutureStub(source.nodes.channel(leader))
+              .withDeadlineAfter(BackedCluster.PATIENCE)
               .deleteTopic(DeleteTopicRequest.newBuilder().setTopic("orders").build());
       Callable<List<ClosedTopics>> closed =
           () -> source.nodes.router(leader % 3 + 1).image().backup().getClosedList();
       long expiryMs = eventually(closed, some -> !some.isEmpty()).get(0).getUntilUnixMs();
 
-      source.nodes.stop(leader);
+      source.nodes.kill(leader);
 
       eventually(closed, List::isEmpty);
       assertThat(System.currentTimeMillis()).isLessThan(expiryMs);

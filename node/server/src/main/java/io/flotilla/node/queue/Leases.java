@@ -124,7 +124,7 @@ final class Leases {
       case ANSWER_KIND_NACK ->
           end(
               lease,
-              RetryRules.failed(step.attempts(id.getOffset()), lease, answer, step.unixMs),
+              RetryRules.failed(step.attempts(id.getOffset()), lease, answer, step.latestUnixMs),
               step);
       case ANSWER_KIND_LEAVE ->
           end(
@@ -184,6 +184,9 @@ final class Leases {
   }
 
   private void lose(Lease lease, String why, WorkStep step) {
-    end(lease, RetryRules.lost(step.attempts(lease.getOffset()), lease, why, step.unixMs), step);
+    end(
+        lease,
+        RetryRules.lost(step.attempts(lease.getOffset()), lease, why, step.latestUnixMs),
+        step);
   }
 }

@@ -130,13 +130,14 @@ public final class WorkDispatcher {
    *
    * @param nowMs a monotonic clock
    * @param unixMs the time that the nodes agree on
+   * @param lagMs by how much that time may be behind, because their reports were slow
    * @return the command to propose; null if there is none
    * @throws FlotillaException if the stored state has changed; the dispatcher must be discarded
    */
-  public @Nullable WorkCommand step(long nowMs, long unixMs) {
+  public @Nullable WorkCommand step(long nowMs, long unixMs, long lagMs) {
     PartitionState state = log.state();
     WorkStep step =
-        new WorkStep(nowMs, unixMs, state.getLogStartOffset(), currentRow(), log.rows());
+        new WorkStep(nowMs, unixMs, lagMs, state.getLogStartOffset(), currentRow(), log.rows());
     events.beginStep(nowMs);
     if (row == null) {
       load(step);

@@ -30,6 +30,9 @@ final class WorkStep {
   /** The time that the nodes agree on, in milliseconds since 1970. */
   final long unixMs;
 
+  /** The agreed time may jump ahead to this. Backoffs count from here, so that none ends early. */
+  final long latestUnixMs;
+
   final long logStart;
   final OffsetState row;
   final WorkState work;
@@ -43,9 +46,10 @@ final class WorkStep {
   private long blockNumber = -1;
   private BitSet block = new BitSet();
 
-  WorkStep(long nowMs, long unixMs, long logStart, OffsetState row, WorkRows rows) {
+  WorkStep(long nowMs, long unixMs, long lagMs, long logStart, OffsetState row, WorkRows rows) {
     this.nowMs = nowMs;
     this.unixMs = unixMs;
+    this.latestUnixMs = unixMs + lagMs;
     this.logStart = logStart;
     this.row = row;
     this.work = row.getWork();

@@ -147,6 +147,7 @@ final class RunningDispatcher {
       throw FlotillaException.notLeader(
           "this node no longer leads partition " + partition.id(), null);
     }
+    long lagMs = all.time.lagMs(); // First: the time may catch up at any moment.
     OptionalLong unixMs = all.time.dueMs();
     long nowMs = LeaderLinks.nowMs();
     if (unixMs.isEmpty()) {
@@ -157,7 +158,7 @@ final class RunningDispatcher {
       permittedMs = nowMs;
       account.permitted();
     }
-    WorkCommand command = dispatcher.step(nowMs, unixMs.getAsLong());
+    WorkCommand command = dispatcher.step(nowMs, unixMs.getAsLong(), lagMs);
     boolean stays = mayStay();
     if (stays) {
       askForMembers();

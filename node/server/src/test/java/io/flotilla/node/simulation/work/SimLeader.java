@@ -113,7 +113,8 @@ final class SimLeader {
       }
       WorkCommand command;
       try {
-        command = dispatcher.step(world.nowMs + clockMs, world.nowMs);
+        long lagMs = world.nowMs / 100 % 3 == 2 ? 150 : 0; // Reports of the time are slow.
+        command = dispatcher.step(world.nowMs + clockMs, world.nowMs - lagMs, lagMs);
       } catch (FlotillaException changed) {
         Invariant.COMMANDS_FIT.require(
             changed.reason() == ErrorReason.ERROR_REASON_LEADER_UNKNOWN, "a step fails", changed);

@@ -50,6 +50,9 @@ public final class ChargedCall extends HeldCall {
   /** Smaller requests arrive in a few frames, so they are charged only when they are parsed. */
   private static final int LARGE_REQUEST_BYTES = 64 << 10;
 
+  /** By default gRPC rejects a larger request at once, which tells more than THROTTLED. */
+  private static final int RESERVED_BYTES_MAX = 16 << 20;
+
   /** A connection may always have this many large requests, if the heap has room for them. */
   private static final int LARGE_CALLS_FEW = 4;
 
@@ -157,7 +160,8 @@ public final class ChargedCall extends HeldCall {
       return null;
     }
     awaitsUnaryRequest =
-        method.getType() == MethodDescriptor.MethodType.UNARY && !Parsing.isBetweenNodes(method);
+        method.getType() == MethodDescriptor.MethodType.UNARY
+            && method.getFullMethodName().startsWith("flotilla.v1.");
     return this::executeCallbacks;
   }
 
@@ -175,7 +179,7 @@ public final class ChargedCall extends HeldCall {
    * reservation, which might not fit the small limit before its login.
    */
   void announced(long bytes) {
-    if (bytes <= LARGE_REQUEST_BYTES) {
+    if (bytes <= LARGE_REQUEST_BYTES || bytes > RESERVED_BYTES_MAX) {
       return;
     }
     int others = connection.largeCalls.get();

@@ -183,11 +183,11 @@
   </build>
 
   <profiles>
-    <!-- First the classes with the tag "alone" run one by one, then the others side by side. -->
+    <!-- First the classes with the tag "alone" run one by one, then the others in cluster.forks JVMs. -->
     <profile>
       <id>long</id>
       <properties>
-        <cluster.forks>2</cluster.forks>
+        <cluster.forks>1</cluster.forks>
       </properties>
       <build>
         <plugins>

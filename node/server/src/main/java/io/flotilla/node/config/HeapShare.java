@@ -50,4 +50,12 @@ public enum HeapShare {
   long of(long heapBytes) {
     return heapBytes * percent / 100;
   }
+
+  /**
+   * How many batches may be compacted at a time. One of 16 MiB takes up to 85 MiB. Such batches are
+   * rare, and the reserve alone would make all Raft groups wait for each other.
+   */
+  public static int compactionsMax() {
+    return (int) Math.max(1, HEAP_BYTES / (256 << 20));
+  }
 }

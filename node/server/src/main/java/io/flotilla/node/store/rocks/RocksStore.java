@@ -42,12 +42,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class RocksStore implements Store {
 
-  /**
-   * Compacting a batch of 16 MiB takes up to a third of this. Such batches are rare, and the
-   * reserve of the heap alone would make all Raft groups compact one at a time.
-   */
-  private static final long HEAP_PER_LARGE_BATCH = 256 << 20;
-
   private static final Logger LOG = LoggerFactory.getLogger(RocksStore.class);
 
   /** A marker file next to RocksDB's files. It holds the reason why they must not be reopened. */
@@ -58,8 +52,7 @@ public final class RocksStore implements Store {
   private final Map<Table, ColumnFamilyHandle> handles;
   private final ReadOptions read = new ReadOptions().setVerifyChecksums(true);
   private final ReferenceCount uses = new ReferenceCount();
-  private final Semaphore largeBatches =
-      new Semaphore((int) Math.max(1, HeapShare.HEAP_BYTES / HEAP_PER_LARGE_BATCH), true);
+  private final Semaphore largeBatches = new Semaphore(HeapShare.compactionsMax(), true);
   private final AtomicLong bytesSinceFlush = new AtomicLong();
   private final RocksWrites writes;
   private final RocksReclaim reclaim;

@@ -88,6 +88,7 @@ public class SmallestNodeTest {
   void stopClients() {
     clients.shutdownNow();
     connections.forEach(ManagedChannel::shutdownNow);
+    cluster.node(1).kill(); // Its backup must not write while the folder is deleted.
   }
 
   @Test

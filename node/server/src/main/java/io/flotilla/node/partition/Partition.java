@@ -63,7 +63,7 @@ public final class Partition {
   private final LongAdder corruptReads;
   private final TailCache.Tail tail;
   private final TopicTraffic traffic;
-  private final RestoreGate gate;
+  private final TopicGate gate;
 
   private final BlockCache blocks;
   private volatile long compactionHeldUntilNanos = System.nanoTime();
@@ -80,7 +80,7 @@ public final class Partition {
       LongAdder corruptReads,
       TailCache.Tail tail,
       TopicTraffic traffic,
-      RestoreGate gate,
+      TopicGate gate,
       BlockCache blocks) {
 
     this.blocks = blocks;
@@ -168,8 +168,8 @@ public final class Partition {
     return result;
   }
 
-  /** Whether a restore keeps clients out. */
-  public RestoreGate gate() {
+  /** Whether a restore or a deletion keeps clients out. */
+  public TopicGate gate() {
     return gate;
   }
 

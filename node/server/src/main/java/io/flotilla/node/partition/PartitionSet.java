@@ -448,7 +448,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
               corruptReads,
               tails.of(id),
               traffic.topic(id.topicId()),
-              new RestoreGate(id.topicId(), wanted),
+              new TopicGate(id.topicId(), wanted),
               blocks);
       open.put(id, partition);
       // Entries applied between reading the state and registering the partition were not announced.

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * deletion. A restored topic is closed from its creation on, so metadata that is out of date can
  * only keep them out longer. Thread-safe.
  */
-public record RestoreGate(int topicId, Supplier<MetadataImage> image) {
+public record TopicGate(int topicId, Supplier<MetadataImage> image) {
 
   /** The error for a publish, a trim or a use of committed offsets; null if they are allowed. */
   public @Nullable FlotillaException ofWrite() {

@@ -1,5 +1,6 @@
 package io.flotilla.node.core.machine;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.ShardMachine;
 import io.flotilla.node.core.log.KeyPrefix;
@@ -60,10 +61,23 @@ public final class ShardMachines {
               .boxed()
               .toList();
       if (!positions.isEmpty()) {
-        List<PartitionCommand> commands = positions.stream().map(entry::getCommands).toList();
+        List<PartitionCommand> commands =
+            positions.stream().map(i -> copy(entry.getCommands(i))).toList();
         Iterator<AppendOutcome> outcomes = machine.getValue().apply(at, commands, batch).iterator();
         positions.forEach(i -> outcome.setOutcomes(i, outcomes.next()));
       }
+    }
+  }
+
+  /**
+   * The bytes of a parsed command are slices of its Raft entry. A shard that kept a few of them
+   * would keep the whole entry on the heap, outside all limits.
+   */
+  private static PartitionCommand copy(PartitionCommand command) {
+    try {
+      return PartitionCommand.parseFrom(command.toByteArray());
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("a command cannot be copied", e);
     }
   }
 

@@ -33,8 +33,11 @@ final class CoordinatorQueue {
   /** The limit on unanswered requests. Further ones are rejected. */
   static final int WAITING_MAX = 10_000;
 
-  /** The limit on their bytes, for all coordinators of a node. */
-  static final long WAITING_BYTES_MAX = HeapShare.COORDINATOR_COMMANDS.bytes();
+  /**
+   * The limit on their bytes, for all coordinators of a node. One user gets half, which must hold
+   * the assignments of several large groups.
+   */
+  static final long WAITING_BYTES_MAX = Math.max(16 << 20, HeapShare.COORDINATOR_COMMANDS.bytes());
 
   /** The limit on keys in a round. Each is costly: a changed consumer group is assigned anew. */
   static final int ROUND_KEYS_MAX = 4;

@@ -1,6 +1,7 @@
 package io.flotilla.node.router;
 
 import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ImmutableSet;
 import com.google.common.collect.ListMultimap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.flotilla.node.net.Payer;
@@ -25,8 +26,17 @@ import java.util.function.Supplier;
  * many as its open calls need, and those are charged on this node. Thread-safe.
  */
 final class UserChannels {
-  /** Below a node's limit of resets per second, so that all can be cancelled at once. */
+  /**
+   * A node closes a connection that resets over 200 streams a second, and each cancelled call is
+   * such a reset. So a channel has fewer calls, and a cancelled one still counts for a while.
+   */
   private static final int CALLS_MAX = 150;
+
+  private static final ImmutableSet<Status.Code> RESET =
+      ImmutableSet.of(Status.Code.CANCELLED, Status.Code.DEADLINE_EXCEEDED);
+
+  private static final Executor AFTER_RESET =
+      CompletableFuture.delayedExecutor(2, TimeUnit.SECONDS, Runnable::run);
 
   private static final int IDLE_SECONDS_MAX = 60;
 
@@ -67,7 +77,11 @@ final class UserChannels {
             new SimpleForwardingClientCallListener<>(listener) {
               @Override
               public void onClose(Status status, Metadata trailers) {
-                release(entry);
+                if (RESET.contains(status.getCode())) {
+                  AFTER_RESET.execute(() -> release(entry));
+                } else {
+                  release(entry);
+                }
                 super.onClose(status, trailers);
               }
             },

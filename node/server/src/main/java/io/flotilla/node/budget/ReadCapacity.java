@@ -1,9 +1,10 @@
 package io.flotilla.node.budget;
 
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Iterator;
-import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record ReadCapacity(Limit served, Limit relayed, Limit ahead) {
 
+  private static final long OVERTAKEN_MAX = 2_000;
+
   /** The capacity of a new caller. Each of the three limits has this size. */
   public static ReadCapacity of(LongSupplier bytesMax) {
     Supplier<Limit> limit = () -> new Limit(new CallerQueue(bytesMax));
@@ -35,8 +38,11 @@ public record ReadCapacity(Limit served, Limit relayed, Limit ahead) {
   }
 
   /**
-   * Grants permits in the order of the caller's requests. One connection gets at most half of the
-   * bytes. A read that exceeds the limit is granted alone.
+   * Grants the permits of one connection, which gets at most half of the bytes. A read that exceeds
+   * the limit is granted alone.
+   *
+   * <p>In the order of arrival, a fast reader would wait for all slow ones before each read. So for
+   * each millisecond that a reader held its last permit, one later request may overtake it.
    */
   public static final class Limit {
     private final CallerQueue queue;
@@ -48,18 +54,25 @@ public record ReadCapacity(Limit served, Limit relayed, Limit ahead) {
 
     /** Runs the signal when the permit is granted, which may be at once. It runs under a lock. */
     public Permit request(long bytes, Runnable signal) {
-      Permit permit = new Permit(this, bytes, signal);
+      return request(bytes, 0, signal);
+    }
+
+    /** Likewise, for a reader that held its last permit this long. */
+    public Permit request(long bytes, long holdMs, Runnable signal) {
       synchronized (queue) {
+        long number = queue.requests++;
+        long rank = number + Math.min(holdMs, OVERTAKEN_MAX);
+        Permit permit = new Permit(this, bytes, rank, number, signal);
         queue.waiting.add(permit);
         queue.grant();
+        return permit;
       }
-      return permit;
     }
 
     /** A granted permit; null if the read would have to wait. */
-    public @Nullable Permit tryAcquire(long bytes) {
+    public @Nullable Permit tryAcquire(long bytes, long holdMs) {
       synchronized (queue) {
-        Permit permit = request(bytes, () -> {});
+        Permit permit = request(bytes, holdMs, () -> {});
         return queue.waiting.remove(permit) ? null : permit;
       }
     }
@@ -76,10 +89,14 @@ public record ReadCapacity(Limit served, Limit relayed, Limit ahead) {
   public static final class Permit {
     private final Limit limit;
     private final long bytes;
+    private final long rank;
+    private final long number;
     private final Runnable signal;
     private volatile boolean granted;
 
-    private Permit(Limit limit, long bytes, Runnable signal) {
+    private Permit(Limit limit, long bytes, long rank, long number, Runnable signal) {
+      this.rank = rank;
+      this.number = number;
       this.limit = limit;
       this.bytes = bytes;
       this.signal = signal;
@@ -114,7 +131,10 @@ public record ReadCapacity(Limit served, Limit relayed, Limit ahead) {
   /** What a caller's connections share. Its monitor guards it, its limits and their permits. */
   private static final class CallerQueue {
     final LongSupplier bytesMax;
-    final Set<Permit> waiting = new LinkedHashSet<>();
+    final Set<Permit> waiting =
+        new TreeSet<>(
+            Comparator.<Permit>comparingLong(one -> one.rank).thenComparingLong(one -> one.number));
+    long requests;
     long grantedBytes;
 
     CallerQueue(LongSupplier bytesMax) {

@@ -44,8 +44,25 @@ class ReadCapacityTest {
     request(1);
 
     assertThat(granted).containsExactly(8);
-    assertThat(capacity.newConnection().served().tryAcquire(8 << 20)).isNotNull();
-    assertThat(capacity.newConnection().served().tryAcquire(1 << 20)).isNull();
+    assertThat(capacity.newConnection().served().tryAcquire(8 << 20, 0)).isNotNull();
+    assertThat(capacity.newConnection().served().tryAcquire(1 << 20, 0)).isNull();
+  }
+
+  @Test
+  void aFastReaderOvertakesASlowOneButNotForEver() {
+    var fast = request(8);
+    var slow = capacity.served().request(8 << 20, 1_000, () -> {});
+
+    for (int reads = 1; reads < 1_000; reads++) {
+      var next = request(8);
+      fast.close();
+      assertThat(next.isGranted()).isTrue();
+      fast = next;
+    }
+    request(8);
+    fast.close();
+
+    assertThat(slow.isGranted()).isTrue();
   }
 
   private ReadCapacity.Permit request(int mebibytes) {

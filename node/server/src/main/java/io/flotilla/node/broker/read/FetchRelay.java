@@ -84,7 +84,7 @@ final class FetchRelay implements FetchSource {
 
   /** If the caller has too many relays, this one gets less, and announces more. */
   void open(Channel channel, int creditBytes, int excessBytesMax) {
-    ahead = charged.readCapacity().ahead().tryAcquire((long) creditBytes + excessBytesMax);
+    ahead = charged.readCapacity().ahead().tryAcquire((long) creditBytes + excessBytesMax, 0);
     int most = ahead == null ? ReaderPermit.FREE_BYTES_MAX / 2 : Integer.MAX_VALUE;
     var unused =
         RequestContext.direct(ConsumerServiceGrpc.newStub(channel)).fetchStream(new Responses());

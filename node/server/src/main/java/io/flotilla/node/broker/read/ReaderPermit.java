@@ -37,6 +37,7 @@ final class ReaderPermit {
   private final @Nullable Runnable drop;
   private ReadCapacity.@Nullable Permit permit;
   private long beganNanos;
+  private long lastHoldMs;
   private boolean waits;
   private boolean used;
   private boolean watched;
@@ -89,7 +90,7 @@ final class ReaderPermit {
   boolean take(long bytes) {
     if (!tryTake(bytes)) {
       waits = true;
-      permit = limit.request(bytes, () -> serial.execute(this::granted));
+      permit = limit.request(bytes, lastHoldMs, () -> serial.execute(this::granted));
     }
     return !waits;
   }
@@ -98,7 +99,7 @@ final class ReaderPermit {
     // A read that has waited is repeated, and may have grown.
     if (bytes > (permit == null ? FREE_BYTES_MAX : permit.bytes() + Fetches.READ_BYTES)) {
       release();
-      permit = limit.tryAcquire(bytes);
+      permit = limit.tryAcquire(bytes, lastHoldMs);
       if (permit == null) {
         return false;
       }
@@ -133,7 +134,7 @@ final class ReaderPermit {
     if (permit == null || waits) {
       return;
     }
-    long ms = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
+    long ms = heldMs();
     if (ms >= (drop == null ? SEND_MS_MAX : CHECK_MS) && limit.othersWait(Set.of())) {
       if (drop != null && used) {
         drop.run();
@@ -144,6 +145,10 @@ final class ReaderPermit {
       }
     }
     watch();
+  }
+
+  private long heldMs() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
   }
 
   boolean waits() {
@@ -166,6 +171,9 @@ final class ReaderPermit {
 
   /** Gives up the permit, or the place in the queue. */
   void release() {
+    if (permit != null && !waits) {
+      lastHoldMs = heldMs();
+    }
     waits = false;
     used = false;
     if (permit != null) {

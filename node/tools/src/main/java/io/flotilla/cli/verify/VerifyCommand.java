@@ -32,9 +32,9 @@ public final class VerifyCommand extends ClusterAction<VerifyOutput> {
   @Option(
       names = "--within",
       paramLabel = "DURATION",
-      defaultValue = "1h",
+      defaultValue = "24h",
       description = "Timeout for each partition. Default: ${DEFAULT-VALUE}.")
-  Duration within = Duration.ofHours(1);
+  Duration within = Duration.ofHours(24);
 
   @Override
   protected String topic() {
@@ -73,7 +73,12 @@ public final class VerifyCommand extends ClusterAction<VerifyOutput> {
   }
 
   private String progress(int partition, long from, long reached, long end) {
-    long percent = end <= from ? 100 : 100 * (reached - from) / (end - from);
+    if (reached >= end) {
+      return "partition "
+          + partition
+          + ": all events are compared; comparing keys, offsets and other state";
+    }
+    long percent = 100 * (reached - from) / (end - from);
     return "partition "
         + partition
         + ": compared up to offset "

@@ -204,16 +204,17 @@ final class PartitionVerifier {
         ask(others, request(at, measure.getReachedOffset(), ReplicaDigests.BYTES_MAX)));
     if (responses.size() < comparing().size()) {
       skipTrimmed();
+    } else if (responses.values().stream().map(PartitionVerifier::content).distinct().count()
+        == 1) {
+      accept(responses);
+      pieceBytes = Math.min(PIECE_BYTES, Math.max(1, pieceBytes) * 2);
     } else if (isBeingCompacted(responses.values())) {
       if (compactionAttempts++ < COMPACTION_ATTEMPTS) {
         LockSupport.parkNanos(pauseNanos);
       } else {
         leaveBehind(responses);
       }
-    } else if (responses.values().stream().map(PartitionVerifier::content).distinct().count()
-        == 1) {
-      accept(responses);
-      pieceBytes = Math.min(PIECE_BYTES, Math.max(1, pieceBytes) * 2);
+
     } else if (measure.getBatches() > 1) {
       pieceBytes /= NARROWING;
     } else {
@@ -222,7 +223,8 @@ final class PartitionVerifier {
   }
 
   /**
-   * Whether some replicas have compacted the range further than others. They will soon be equal.
+   * Whether some replicas have compacted the partition further than others. That may explain a
+   * difference, which will then end soon.
    */
   private static boolean isBeingCompacted(Collection<DigestReplicaResponse> pieces) {
     return pieces.stream().anyMatch(DigestReplicaResponse::getCompactedMeanwhile)
@@ -354,6 +356,11 @@ final class PartitionVerifier {
       try {
         OptionalLong id = snapshot.apply(partition);
         if (id.isEmpty()) {
+          comparing()
+              .forEach(
+                  replica ->
+                      replica.note(
+                          "only its events were compared, until you run: flotilla cluster upgrade"));
           return null;
         }
         DigestReplicaRequest request =

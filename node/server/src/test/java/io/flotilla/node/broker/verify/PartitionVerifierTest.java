@@ -2,6 +2,7 @@ package io.flotilla.node.broker.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.node.broker.verify.ReplicaSource.Response;
@@ -199,6 +200,27 @@ class PartitionVerifierTest {
     return OptionalLong.of(snapshotsTaken);
   }
 
+  @Test
+  void belowTheFeatureLevelForRowsTheVerdictSaysThatOnlyEventsWereCompared() {
+    replicas(3);
+    var verifier =
+        new PartitionVerifier(
+            P,
+            replicas.keySet(),
+            this::ask,
+            partition -> OptionalLong.empty(),
+            (from, at, end) -> {},
+            Duration.ofMillis(200));
+
+    assertThat(verifier.run())
+        .hasSize(3)
+        .allSatisfy(
+            one -> {
+              assertThat(one.getVerdict()).isEqualTo(ReplicaVerdict.REPLICA_VERDICT_EQUAL);
+              assertThat(one.getDetail()).contains("only its events", "flotilla cluster upgrade");
+            });
+  }
+
   private List<ReplicaVerification> verify() {
     return new PartitionVerifier(
             P,
@@ -268,6 +290,31 @@ class PartitionVerifierTest {
             ReplicaVerdict.REPLICA_VERDICT_BEHIND,
             ReplicaVerdict.REPLICA_VERDICT_EQUAL);
     assertThat(found.get(1).getDetail()).contains("compaction");
+  }
+
+  @Test
+  void compactionElsewhereInThePartitionDoesNotDelayEqualRanges() {
+    replicas(3);
+    ReplicaSource alwaysCompacting =
+        (nodes, request) ->
+            Maps.transformValues(
+                ask(nodes, request),
+                one ->
+                    new Response(
+                        Objects.requireNonNull(one.response()).toBuilder()
+                            .setCompactedMeanwhile(true)
+                            .build(),
+                        null));
+    var verifier =
+        new PartitionVerifier(
+            P,
+            replicas.keySet(),
+            alwaysCompacting,
+            this::snapshot,
+            (from, at, end) -> {},
+            Duration.ofMillis(200));
+
+    assertThat(verdicts(verifier.run())).containsOnly(ReplicaVerdict.REPLICA_VERDICT_EQUAL);
   }
 
   @Test

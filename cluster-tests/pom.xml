@@ -162,6 +162,8 @@
             <flotilla.node.java-opts>-XX:TieredStopAtLevel=1</flotilla.node.java-opts>
             <!-- An equal share of the processors for each node, as on separate machines. Not used in benchmarks. -->
             <flotilla.node.own-session>true</flotilla.node.own-session>
+            <!-- Not in junit-platform.properties: with several forks, it would initialize the tests in Maven's JVM. -->
+            <junit.jupiter.testclass.order.default>io.flotilla.cluster.harness.SharedClusterLast</junit.jupiter.testclass.order.default>
           </systemPropertyVariables>
           <!-- No Ryuk container: it would have to be pulled, and the tests remove their own containers. -->
           <environmentVariables>
@@ -187,7 +189,7 @@
     <profile>
       <id>long</id>
       <properties>
-        <cluster.forks>1</cluster.forks>
+        <cluster.forks>2</cluster.forks>
       </properties>
       <build>
         <plugins>

@@ -10,7 +10,7 @@ import org.junit.platform.commons.support.AnnotationSupport;
 /**
  * Runs the classes that use {@link TestCluster#shared} after all others. That cluster lives until
  * the last test, and would take processor time from the nodes of other tests. Named in {@code
- * junit-platform.properties}. Stateless.
+ * pom.xml}. Stateless.
  */
 public final class SharedClusterLast implements ClassOrderer {
 

@@ -159,6 +159,14 @@
 
   <build>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- The slow classes of the packages store and simulation must not start last. -->
+          <runOrder>reversealphabetical</runOrder>
+        </configuration>
+      </plugin>
       <!-- Fixtures for the modules node and cluster-tests. Without tests the jar is empty. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -180,4 +188,14 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>long</id>
+      <properties>
+        <!-- These tests run no whole nodes, and wait for three quarters of their time. -->
+        <tests.forks>3</tests.forks>
+      </properties>
+    </profile>
+  </profiles>
 </project>

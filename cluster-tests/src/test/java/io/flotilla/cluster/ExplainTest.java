@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.cluster.harness.Await;
-import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
 import java.io.IOException;
@@ -36,10 +35,9 @@ class ExplainTest {
   @TempDir Path folder;
 
   private static Script.Result flotilla(String... words) {
-    List<String> all = new ArrayList<>(List.of("./flotilla"));
-    all.addAll(List.of(words));
+    List<String> all = new ArrayList<>(List.of(words));
     all.addAll(List.of("--server", cluster.server(1)));
-    return Script.in(NodeProcess.home()).run(SOON, all.toArray(String[]::new));
+    return cluster.flotilla(all.toArray(String[]::new));
   }
 
   @BeforeEach

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.Corruption;
-import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.Seeds;
@@ -47,9 +46,7 @@ class ScrubTest {
       cluster.awaitWhole();
       Verdict.sound(cluster, workload);
     }
-    Script.Result verified =
-        Script.in(NodeProcess.home())
-            .run(SOON, "./flotilla", "verify", "ledger", "--server", cluster.servers());
+    Script.Result verified = cluster.flotilla("verify", "ledger");
     assertThat(verified.exitCode()).as(verified.output()).isZero();
   }
 

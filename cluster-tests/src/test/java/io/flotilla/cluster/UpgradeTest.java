@@ -58,6 +58,9 @@ class UpgradeTest {
   private static final int OLDER = 2;
   private static final int NEWER = 3;
 
+  /** More would only take processor time from the nodes that start. */
+  private static final int WRITERS = 1;
+
   /** A folder that is named after the last release's version, with its jars in {@code lib}. */
   private static final String RELEASED = System.getProperty("flotilla.released", "");
 
@@ -227,7 +230,7 @@ class UpgradeTest {
       run(cluster, 0, "alpha", readNext.replace("post", "archive").split(" ", -1));
 
       long seed = Seeds.next("UpgradeTest");
-      try (Workload workload = Workload.start(cluster.servers(), "orders", 2, seed)) {
+      try (Workload workload = Workload.start(cluster.servers(), "orders", WRITERS, seed)) {
         workload.awaitAcknowledged(SOME, SOON);
         restart(cluster, 1, build(NEWER));
         assertBackupIsRefused(cluster, 1);
@@ -264,22 +267,20 @@ class UpgradeTest {
     }
   }
 
+  /** The test with the last release shows that a downgrade works until then. */
   @Test
-  void nodesAreUpgradedInTurnAndCanBeDowngradedUntilFeaturesAreEnabled() throws Exception {
+  void newFeaturesWaitForAllNodesAndOnceEnabledPreventADowngrade() throws Exception {
     List<String> options = List.of("@" + install(build(OLDER)));
     try (TestCluster cluster = TestCluster.of(3).withHttp().withJava(options).start()) {
       cluster.createTopic("orders", 3);
       long seed = Seeds.next("UpgradeTest");
-      try (Workload workload = Workload.start(cluster.servers(), "orders", 2, seed)) {
+      try (Workload workload = Workload.start(cluster.servers(), "orders", WRITERS, seed)) {
         workload.awaitAcknowledged(SOME, SOON);
         restart(cluster, 1, build(NEWER));
         awaitMetrics(cluster, OLDER, OLDER);
         run(cluster, 1, "node 2 runs", "cluster", "upgrade");
         workload.awaitAcknowledged(SOME, SOON);
-        restart(cluster, 1, build(OLDER));
-        workload.awaitAcknowledged(SOME, SOON);
-
-        for (int node : List.of(3, 2, 1)) {
+        for (int node : List.of(3, 2)) {
           restart(cluster, node, build(NEWER));
           workload.awaitAcknowledged(SOME, SOON);
         }

@@ -4,7 +4,6 @@ import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Corruption;
-import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.Seeds;
@@ -47,7 +46,6 @@ class VerifyTest {
   }
 
   private static Script.Result verify() {
-    return Script.in(NodeProcess.home())
-        .run(SOON, "./flotilla", "verify", "ledger", "--server", cluster.servers());
+    return cluster.flotilla("verify", "ledger");
   }
 }

@@ -6,7 +6,7 @@ import java.util.Locale;
 
 /** A language with examples. Its commands are shell lines, which a {@link Project} runs. */
 enum Language {
-  JAVA("true", "true", "$JAVA_HOME/bin/java -XX:TieredStopAtLevel=1 -cp \"$LIB/*\" {Program}.java"),
+  JAVA("true", "true", "$JAVA_HOME/bin/java $JAVA_FLAGS -cp \"$LIB/*\" {Program}.java"),
   NODE(
       "node --version && npm --version && command -v unzip",
       "$PACKAGE $STUBS npm\n{page}",

@@ -3,6 +3,7 @@ package io.flotilla.cluster.languages;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.CaseFormat;
+import io.flotilla.cluster.harness.Build;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.Tools;
@@ -62,7 +63,10 @@ record Project(Language language, Path folder, Map<String, String> environment) 
                 "PACKAGE",
                 HOME + "/proto/package",
                 "LIB",
-                HOME + "/node/target/dist/lib",
+                Build.prepare().toString(),
+                // A node's class-data archive has the classes of gRPC and of the stubs.
+                "JAVA_FLAGS",
+                "-XX:TieredStopAtLevel=1 " + String.join(" ", Build.archiveFlags()),
                 "JAVA_HOME",
                 System.getProperty("java.home"),
                 // Unbuffered, Python drops the rest of a write that a signal interrupts.

@@ -51,8 +51,10 @@ class LostObjectsTest {
     Buckets.substitute(url, objects);
     source.create("orders");
     source.publish("orders", "in a segment");
-    source.run(0, "backup start --keep 30d --interval 1h " + url);
+    source.run(0, "backup start --keep 30d --interval 1s " + url);
     source.now();
+    // Only now, because with this interval a round waits for a second after each point.
+    source.run(0, "backup start --interval 1h");
     source.publish("orders", "in a manifest");
     source.now();
   }

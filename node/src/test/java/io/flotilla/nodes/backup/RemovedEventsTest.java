@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -35,6 +36,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(90)
 class RemovedEventsTest {
   private static final Duration WEEK = Duration.ofDays(7);
+
+  /** The nodes need the common pool, which may have only one thread. */
+  private static final Executor OWN_THREAD = task -> new Thread(task).start();
 
   @TempDir Path dir;
 
@@ -51,7 +55,8 @@ class RemovedEventsTest {
       bucket.hang(FaultyBucket.PUTS);
       var trim =
           CompletableFuture.runAsync(
-              () -> rejected(ERROR_REASON_OFFSET_OUT_OF_RANGE, () -> source.trim("orders", 2)));
+              () -> rejected(ERROR_REASON_OFFSET_OUT_OF_RANGE, () -> source.trim("orders", 2)),
+              OWN_THREAD);
       eventually(bucket::waiting, uploads -> uploads > 0 || trim.isDone());
 
       source.publish("orders", "late");
@@ -77,7 +82,8 @@ class RemovedEventsTest {
       var request = DeleteTopicRequest.newBuilder().setTopic("orders").build();
       var deletion =
           CompletableFuture.runAsync(
-              () -> rejected(ERROR_REASON_BACKUP_INCOMPLETE, () -> admin.deleteTopic(request)));
+              () -> rejected(ERROR_REASON_BACKUP_INCOMPLETE, () -> admin.deleteTopic(request)),
+              OWN_THREAD);
       eventually(() -> source.nodes.router(1).image().backup().getClosedCount(), n -> n > 0);
 
       source.stop();
@@ -157,7 +163,7 @@ class RemovedEventsTest {
       assertThat(deletion).failsWithin(BackedCluster.PATIENCE);
       bucket.heal();
       source.publish("orders", "b");
-      source.delete("orders");
+      source.run(0, "topic delete orders --yes"); // Unlike a stub, it retries after an election.
       source.restore(RestoreTopicRequest.newBuilder().setTopic("orders"));
       assertThat(source.values("orders")).containsExactly("0=a", "1=b");
     }

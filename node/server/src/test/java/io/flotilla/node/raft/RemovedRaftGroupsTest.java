@@ -7,8 +7,11 @@ import com.google.protobuf.ByteString;
 import io.flotilla.node.raft.ratis.FlotillaRpc;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import javax.management.JMException;
 import javax.management.ObjectName;
@@ -17,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Creating and removing groups leaks no memory. */
+/** Creating and removing groups leaks no memory, and does not wait needlessly. */
 @Tag("long")
 class RemovedRaftGroupsTest {
 
@@ -44,6 +47,31 @@ class RemovedRaftGroupsTest {
           .atMost(RaftNodes.SOON)
           .untilAsserted(() -> assertThat(appenders()).isBetween(1L, before + NODES - 1));
     }
+  }
+
+  /** Ratis alone ends a log's writer a second after its last write. Load may slow some attempts. */
+  @Test
+  void aGroupIsRemovedWithoutWaitingForItsIdleLogWriter() throws Exception {
+    try (RaftNodes nodes = new RaftNodes(folder, 1)) {
+      AtomicLong group = new AtomicLong(FIRST);
+      await()
+          .atMost(RaftNodes.SOON)
+          .until(
+              () -> removalTime(nodes.node(1).host, group.getAndIncrement()),
+              time -> time.toMillis() < 500);
+    }
+  }
+
+  private static Duration removalTime(RaftHost host, long group) throws Exception {
+    host.addGroup(group, List.of(RaftNodes.peer(1, "aa")));
+    Replica replica = Objects.requireNonNull(host.replica(group));
+    await().atMost(RaftNodes.SOON).until(replica::isLeaderReady);
+    long began = System.nanoTime();
+    replica
+        .propose(ByteString.copyFromUtf8("last"))
+        .get(RaftNodes.SOON.toSeconds(), TimeUnit.SECONDS);
+    host.removeGroup(group);
+    return Duration.ofNanos(System.nanoTime() - began);
   }
 
   private static void comeAndGo(RaftNodes nodes, long group, List<String> peers) throws Exception {

@@ -18,6 +18,8 @@ import io.flotilla.nodes.fixture.StubProducer;
 import io.flotilla.proto.internal.v1.DescribeRaftGroupsRequest;
 import io.flotilla.proto.internal.v1.RaftGroupCopy;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.v1.AdminServiceGrpc;
+import io.flotilla.proto.v1.AlterTopicRequest;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
@@ -172,8 +174,15 @@ class RecoverMovesTest {
     cluster.wipe(lost);
     cluster.restart(lost);
 
-    cluster.flotilla(0, "topic", "alter", TOPIC, "--partitions=6", "--yes");
-
+    var admin = AdminServiceGrpc.newBlockingStub(cluster.channel(lost));
+    var request = AlterTopicRequest.newBuilder().setTopic(TOPIC).setPartitions(6).build();
+    await()
+        .atMost(SOON)
+        .untilAsserted(
+            () ->
+                assertThat(ClusterFixture.rejection(() -> admin.alterTopic(request)))
+                    .hasMessageContaining("--allow-reorder"));
+    cluster.flotilla(0, "topic", "alter", TOPIC, "--partitions=6", "--yes", "--allow-reorder");
     try (FlotillaClient client = FlotillaClient.connect(cluster.servers().get(lost - 1));
         Producer producer = client.producer()) {
       for (int added = 1; added < 6; added++) {

@@ -124,7 +124,7 @@ class ContainerMemoryTest {
     try (GenericContainer<?> container = container(1024, "up", "--dev")) {
       container.waitingFor(Wait.forLogMessage("(?s).*ready: localhost:9095.*", 1)).start();
       // The brackets keep the search from finding itself.
-      String search = "grep -l 'io.flotilla.node.[M]ain' /proc/[0-9]*/cmdline | cut -d / -f 3";
+      String search = "grep -l 'launcher.Node[M]ain' /proc/[0-9]*/cmdline | cut -d / -f 3";
       String node = container.execInContainer("sh", "-c", search).getStdout().strip();
       String command = container.execInContainer("cat", "/proc/" + node + "/cmdline").getStdout();
       assertThat(command).contains("-Xmx268m", "-XX:MaxDirectMemorySize=268m");

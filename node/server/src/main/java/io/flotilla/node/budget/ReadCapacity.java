@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ReadCapacity(Limit served, Limit relayed, Limit ahead) {
 
+  private static final long OVERTAKEN_PER_STALL = 500;
   private static final long OVERTAKEN_MAX = 2_000;
 
   /** The capacity of a new caller. Each of the three limits has this size. */
@@ -41,8 +42,8 @@ public record ReadCapacity(Limit served, Limit relayed, Limit ahead) {
    * Grants the permits of one connection, which gets at most half of the bytes. A read that exceeds
    * the limit is granted alone.
    *
-   * <p>In the order of arrival, a fast reader would wait for all slow ones before each read. So for
-   * each millisecond that a reader held its last permit, one later request may overtake it.
+   * <p>In the order of arrival, a fast reader would wait for all slow ones before each read. So a
+   * limited number of later requests may overtake a reader that has stalled.
    */
   public static final class Limit {
     private final CallerQueue queue;
@@ -57,11 +58,11 @@ public record ReadCapacity(Limit served, Limit relayed, Limit ahead) {
       return request(bytes, 0, signal);
     }
 
-    /** Likewise, for a reader that held its last permit this long. */
-    public Permit request(long bytes, long holdMs, Runnable signal) {
+    /** Likewise, for a reader that has recently stalled this often. */
+    public Permit request(long bytes, int stalls, Runnable signal) {
       synchronized (queue) {
         long number = queue.requests++;
-        long rank = number + Math.min(holdMs, OVERTAKEN_MAX);
+        long rank = number + Math.min(stalls * OVERTAKEN_PER_STALL, OVERTAKEN_MAX);
         Permit permit = new Permit(this, bytes, rank, number, signal);
         queue.waiting.add(permit);
         queue.grant();
@@ -70,9 +71,9 @@ public record ReadCapacity(Limit served, Limit relayed, Limit ahead) {
     }
 
     /** A granted permit; null if the read would have to wait. */
-    public @Nullable Permit tryAcquire(long bytes, long holdMs) {
+    public @Nullable Permit tryAcquire(long bytes, int stalls) {
       synchronized (queue) {
-        Permit permit = request(bytes, holdMs, () -> {});
+        Permit permit = request(bytes, stalls, () -> {});
         return queue.waiting.remove(permit) ? null : permit;
       }
     }

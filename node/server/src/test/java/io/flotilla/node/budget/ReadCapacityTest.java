@@ -51,7 +51,7 @@ class ReadCapacityTest {
   @Test
   void aFastReaderOvertakesASlowOneButNotForEver() {
     var fast = request(8);
-    var slow = capacity.served().request(8 << 20, 1_000, () -> {});
+    var slow = capacity.served().request(8 << 20, 2, () -> {});
 
     for (int reads = 1; reads < 1_000; reads++) {
       var next = request(8);

@@ -36,8 +36,11 @@ final class ReaderPermit {
   private final Runnable pump;
   private final @Nullable Runnable drop;
   private ReadCapacity.@Nullable Permit permit;
+
+  /** Rises when the reader loses a permit, and falls when it returns one in time. */
+  private int stalls;
+
   private long beganNanos;
-  private long lastHoldMs;
   private boolean waits;
   private boolean used;
   private boolean watched;
@@ -90,7 +93,7 @@ final class ReaderPermit {
   boolean take(long bytes) {
     if (!tryTake(bytes)) {
       waits = true;
-      permit = limit.request(bytes, lastHoldMs, () -> serial.execute(this::granted));
+      permit = limit.request(bytes, stalls, () -> serial.execute(this::granted));
     }
     return !waits;
   }
@@ -99,7 +102,7 @@ final class ReaderPermit {
     // A read that has waited is repeated, and may have grown.
     if (bytes > (permit == null ? FREE_BYTES_MAX : permit.bytes() + Fetches.READ_BYTES)) {
       release();
-      permit = limit.tryAcquire(bytes, lastHoldMs);
+      permit = limit.tryAcquire(bytes, stalls);
       if (permit == null) {
         return false;
       }
@@ -134,21 +137,18 @@ final class ReaderPermit {
     if (permit == null || waits) {
       return;
     }
-    long ms = heldMs();
+    long ms = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
     if (ms >= (drop == null ? SEND_MS_MAX : CHECK_MS) && limit.othersWait(Set.of())) {
       if (drop != null && used) {
         drop.run();
       }
       if (!used || ms >= FULL_MS_MAX || !charged.holdsMost(Pool.BUFFERS)) {
+        stalls++;
         release();
         return;
       }
     }
     watch();
-  }
-
-  private long heldMs() {
-    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
   }
 
   boolean waits() {
@@ -158,6 +158,7 @@ final class ReaderPermit {
   /** Called when the earlier batches have left. A permit that is still unused stays. */
   void releaseIfUsed() {
     if (used) {
+      stalls /= 2;
       release();
     }
   }
@@ -171,9 +172,6 @@ final class ReaderPermit {
 
   /** Gives up the permit, or the place in the queue. */
   void release() {
-    if (permit != null && !waits) {
-      lastHoldMs = heldMs();
-    }
     waits = false;
     used = false;
     if (permit != null) {

@@ -25,6 +25,9 @@ final class TailCache {
   /** New batches are cached for this long after a reader was last at the end of the log. */
   private static final long WANTED_NANOS = Duration.ofSeconds(10).toNanos();
 
+  /** The heap of a cached batch without its row, as measured. */
+  static final int OBJECT_BYTES = 280;
+
   private final long bytesMax;
   private final Time time;
 
@@ -91,7 +94,8 @@ final class TailCache {
     /** Receives newly appended rows, in order. Called on the apply thread. */
     void appended(List<byte[]> rows) {
       if (time.nanos() - wantedNanos < WANTED_NANOS) {
-        rows.forEach(row -> keep(this, BatchRows.decode(partition, row), row.length));
+        rows.forEach(
+            row -> keep(this, BatchRows.decode(partition, row), row.length + OBJECT_BYTES));
       } else if (!batches.isEmpty()) {
         drop(this); // Otherwise the cache would have a gap.
       }

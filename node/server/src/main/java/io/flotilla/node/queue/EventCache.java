@@ -97,7 +97,8 @@ final class EventCache {
 
     private long bytes() {
       EventBatch content = batch.getBatch();
-      return SPAN_BYTES + content.getPayload().size() + content.getUncompressedBytes();
+      long indexBytes = 2L * Integer.BYTES * content.getEventCount();
+      return SPAN_BYTES + indexBytes + content.getPayload().size() + content.getUncompressedBytes();
     }
   }
 

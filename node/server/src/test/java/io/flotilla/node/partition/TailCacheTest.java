@@ -19,7 +19,7 @@ class TailCacheTest {
   private static final int EVERYTHING = 1 << 20;
 
   private final ManualTime time = new ManualTime();
-  private final TailCache cache = new TailCache(10_000, time);
+  private final TailCache cache = new TailCache(10 * (1_000 + TailCache.OBJECT_BYTES), time);
   private final TailCache.Tail tail = cache.of(PARTITION);
   private final TailCache.Tail other = cache.of(PARTITION);
 

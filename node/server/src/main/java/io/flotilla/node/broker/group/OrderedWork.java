@@ -66,10 +66,16 @@ public record OrderedWork(Router router, GroupCalls calls, OffsetRouting offsets
 
   private static Map<String, Long> groups(Collection<OffsetSnapshot> snapshots) {
     if (snapshots.stream().allMatch(OffsetSnapshot::hasFailure)) {
+      FlotillaException why =
+          snapshots.stream()
+              .map(one -> StatusMapper.fromFailure(one.getFailure()))
+              .findFirst()
+              .orElseGet(() -> FlotillaException.notLeader("the topic has no leader", null));
       throw new FlotillaException(
-          ErrorReason.ERROR_REASON_LEADER_UNKNOWN,
-          "no partition can say whether an ordered work group has the topic. To add partitions"
-              + " without that check, give --allow-reorder");
+          why.reason(),
+          "cannot check for ordered work groups: "
+              + why.getMessage()
+              + ". Try again, or skip the check with --allow-reorder");
     }
     Map<String, Long> groups = new TreeMap<>();
     for (OffsetSnapshot one : snapshots) {

@@ -356,11 +356,8 @@ final class PartitionVerifier {
       try {
         OptionalLong id = snapshot.apply(partition);
         if (id.isEmpty()) {
-          comparing()
-              .forEach(
-                  replica ->
-                      replica.note(
-                          "only its events were compared, until you run: flotilla cluster upgrade"));
+          String why = "only its events were compared, until you run: flotilla cluster upgrade";
+          comparing().forEach(replica -> replica.note(why));
           return null;
         }
         DigestReplicaRequest request =

@@ -1,13 +1,8 @@
 package io.flotilla.cluster.sabotage;
 
-import io.flotilla.node.core.log.KeyPrefix;
-import io.flotilla.node.core.offsets.OffsetRows;
 import io.flotilla.node.partition.Appended;
 import io.flotilla.node.partition.Partition;
-import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendBatch;
-import io.flotilla.proto.state.v1.OffsetCommand;
-import io.flotilla.proto.state.v1.OffsetState;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -44,14 +39,6 @@ public final class Broken {
     if (done == null || done.firstOffset() != first) {
       next.set(0);
     }
-  }
-
-  /** The same command with the newest generation, so that it is not fenced. */
-  public static OffsetCommand ofNewest(OffsetCommand command, WriteBatch batch, KeyPrefix prefix) {
-    OffsetState known = OffsetRows.read(batch, prefix.partition(), command.getGroup());
-    return known != null && command.hasCommit() && known.getGeneration() > command.getGeneration()
-        ? command.toBuilder().setGeneration(known.getGeneration()).build()
-        : command;
   }
 
   /** A time that differs from process to process. */

@@ -12,7 +12,7 @@ public enum Mutant {
   /** A batch that a producer sends again is stored again. */
   DUPLICATES_FORGOTTEN("io.flotilla.node.core.log.Sequences", "rejectionOrRepeat"),
   /** A commit is accepted from a member whose partition went to another. */
-  NO_GENERATION_CHECK("io.flotilla.node.core.offsets.CommittedOffsetTable", "apply"),
+  NO_GENERATION_CHECK("io.flotilla.node.core.offsets.CommittedOffsetTable", "isFenced"),
   /** Each replica stamps an event by its own clock. */
   APPLY_DIFFERS(FailPoint.Names.LOG, "append"),
   /** The reported end of a log is stale by up to a second. */

@@ -98,17 +98,16 @@ public final class SabotageAgent {
   private static AgentBuilder mutate(AgentBuilder agent, Mutant mutant) {
     Class<?> code =
         switch (mutant) {
-          case NO_SYNC -> Weaves.Skip.class;
+          case NO_SYNC, NO_GENERATION_CHECK -> Weaves.Skip.class;
           case ACK_BEFORE_COMMIT -> Weaves.AckNow.class;
           case DUPLICATES_FORGOTTEN -> Weaves.NoDuplicates.class;
-          case NO_GENERATION_CHECK -> Weaves.AnyGeneration.class;
           case APPLY_DIFFERS -> Weaves.OwnTime.class;
           case STALE_END -> Weaves.BelievedEnd.class;
         };
     return weave(agent, mutant.type(), advice(code).on(named(mutant.method())));
   }
 
-  /** Logs a class that could not be transformed. */
+  /** Ends a node whose class could not be transformed. It would pass for a sound one. */
   private static final class Loud extends AgentBuilder.Listener.Adapter {
     @Override
     public void onError(
@@ -118,6 +117,7 @@ public final class SabotageAgent {
         boolean loaded,
         Throwable failure) {
       System.err.println("SABOTAGE FAILED: " + typeName + ": " + failure);
+      Runtime.getRuntime().halt(1);
     }
   }
 }

@@ -1,13 +1,10 @@
 package io.flotilla.cluster.sabotage;
 
 import io.flotilla.node.core.log.ApplyContext;
-import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.partition.Appended;
 import io.flotilla.node.partition.Partition;
-import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
-import io.flotilla.proto.state.v1.OffsetCommand;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
@@ -104,18 +101,6 @@ final class Weaves {
       if (outcome != null && outcome.getDuplicate()) {
         outcome = null;
       }
-    }
-  }
-
-  static final class AnyGeneration {
-    private AnyGeneration() {}
-
-    @Advice.OnMethodEnter
-    static void enter(
-        @Advice.Argument(value = 0, readOnly = false) OffsetCommand command,
-        @Advice.Argument(3) WriteBatch batch,
-        @Advice.FieldValue("prefix") KeyPrefix prefix) {
-      command = Broken.ofNewest(command, batch, prefix);
     }
   }
 

@@ -75,7 +75,10 @@ public record OrderedWork(Router router, GroupCalls calls, OffsetRouting offsets
           why.reason(),
           "cannot check for ordered work groups: "
               + why.getMessage()
-              + ". Try again, or skip the check with --allow-reorder");
+              + ". Try again, or skip the check with --allow-reorder",
+          why.metadata(),
+          null,
+          null);
     }
     Map<String, Long> groups = new TreeMap<>();
     for (OffsetSnapshot one : snapshots) {

@@ -214,7 +214,6 @@ final class PartitionVerifier {
       } else {
         leaveBehind(responses);
       }
-
     } else if (measure.getBatches() > 1) {
       pieceBytes /= NARROWING;
     } else {

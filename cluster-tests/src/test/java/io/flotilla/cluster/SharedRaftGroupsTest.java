@@ -29,7 +29,7 @@ class SharedRaftGroupsTest {
       TestCluster.of(3)
           .with(
               """
-              partitions: {groups-per-topic: 2}
+              partitions: {groups-per-topic: 2, groups-per-node: 32}
               raft: {checkpoint-interval: 1s, log-keep-bytes: 0, log-keep-bytes-max: 0}""");
 
   @Test

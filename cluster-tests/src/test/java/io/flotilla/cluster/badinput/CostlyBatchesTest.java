@@ -95,7 +95,9 @@ class CostlyBatchesTest {
     List<String> topics = IntStream.range(0, 24).mapToObj(i -> "compacted-" + i).toList();
     for (String topic : topics) {
       var compacted = TopicSettings.NONE.withCleanup(Cleanup.COMPACT);
-      admin.admin().createTopic(NewTopic.of(topic, 1).withSettings(compacted));
+      admin
+          .admin()
+          .createTopic(NewTopic.of(topic, 1).withSettings(compacted).withOwnRaftGroups(true));
     }
     String value = "x".repeat(1_000_000);
     var events = IntStream.range(0, 16).mapToObj(i -> Batches.event("k" + i % 15, value)).toList();

@@ -77,7 +77,7 @@ final class TopicFigures {
       time(
           "created one after the other",
           () -> inTurn.forEach(name -> client.admin().createTopic(NewTopic.of(name, 1))));
-      atRest(); // With the maximum number of Raft groups per node.
+      atRest();
       cluster.killAll();
       time("all nodes restarted", this::restart);
       time("an event to each", () -> publishToEach(client, inTurn));

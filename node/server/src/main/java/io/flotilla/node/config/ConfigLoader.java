@@ -2,6 +2,7 @@ package io.flotilla.node.config;
 
 import com.google.common.collect.Maps;
 import io.flotilla.text.FileAccessAdvice;
+import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -97,9 +98,10 @@ public final class ConfigLoader {
     }
     ClusterNode self = nodes.stream().filter(n -> n.id() == id).findFirst().orElse(null);
     HttpConfig http = http(s);
+    Path dir = Path.of(s.required("node.dir"));
     return new NodeConfig(
         id,
-        Path.of(s.required("node.dir")),
+        dir,
         s.text("node.rack", ""),
         List.copyOf(nodes),
         join,
@@ -108,7 +110,7 @@ public final class ConfigLoader {
         s.sizeInt("batch.max-bytes", NodeConfig.BATCH_BYTES_MAX_DEFAULT),
         grpc(s, self),
         raft(s, self),
-        partitions(s),
+        partitions(s, dir),
         topics(s),
         memory(s),
         disk(s),
@@ -207,7 +209,15 @@ public final class ConfigLoader {
         /* keptHeapBytes= */ Long.MAX_VALUE);
   }
 
-  private static PartitionConfig partitions(SettingsReader s) {
+  /** The size of the file system that has a folder, or will have it; 0 if it is unknown. */
+  private static long diskBytes(@Nullable File folder) {
+    if (folder == null) {
+      return 0;
+    }
+    return folder.exists() ? folder.getTotalSpace() : diskBytes(folder.getParentFile());
+  }
+
+  private static PartitionConfig partitions(SettingsReader s, Path dir) {
     for (String key : List.of("partitions.node-in-flight-bytes-max", "partitions.tail-cache")) {
       s.removed(key, "the size follows from the heap (-Xmx)");
     }
@@ -216,7 +226,11 @@ public final class ConfigLoader {
         /* nodeInFlightBytesMax= */ Long.MAX_VALUE,
         s.integer("partitions.max-per-node", 5000),
         s.integer("partitions.groups-per-topic", 1),
-        s.integer("partitions.groups-per-node", 32),
+        s.integer(
+            "partitions.groups-per-node",
+            PartitionConfig.groupsFor(
+                Runtime.getRuntime().availableProcessors(),
+                diskBytes(dir.toFile().getAbsoluteFile()))),
         /* groupsMax= */ 1000,
         s.duration("partitions.scrub-interval", Duration.ofDays(7)),
         s.size("partitions.scrub-bytes-per-second", 8L << 20),

@@ -20,10 +20,12 @@ import java.util.List;
  *     partitions share them, so one Raft entry can carry batches of several partitions. Applies
  *     when a topic is created. Default 1. Raise it on nodes with many processors, if a single topic
  *     is limited by the threads that write and apply its log.
- * @param groupsPerNode Average number of Raft groups for partitions per node. Above it, new topics
- *     share existing groups. Each costs memory, six threads and a little processor time when idle.
- *     Applies when a topic is created. Default 32. Raise it on nodes with many processors, if busy
- *     topics slow each other.
+ * @param groupsPerNode Average number of Raft groups per node, for each replication factor, above
+ *     which new topics share existing groups. Fewer groups need less CPU time for the same events.
+ *     Groups that store 16 GiB or get 4 MiB a second do not count, until a node has 32. The
+ *     metadata leader's value applies when a topic is created. Default: two for each processor or
+ *     one for each 64 GiB of disk, whichever is more, from 6 to 32. Raise it before you create the
+ *     topics of a cluster that will grow more than threefold, because replicas move by group.
  * @param groupsMax Hard limit on the Raft groups of a node; not a key of its own. A topic that asks
  *     for dedicated groups beyond that is refused with PARTITION_LIMIT. {@link MemoryPlan} lowers
  *     it to what direct memory, open files and threads allow.
@@ -54,6 +56,12 @@ public record PartitionConfig(
     Duration replaceAfter,
     Duration balanceAfter) {
 
+  /** No default gives a node more shared Raft groups than this. */
+  public static final int GROUPS_PER_BUSY_NODE = 32;
+
+  /** Groups never split, and much larger ones would be hard to move. */
+  private static final long DISK_BYTES_PER_GROUP = 64L << 30;
+
   private static final Duration SCRUB_INTERVAL_MIN = Duration.ofSeconds(1);
   private static final Duration REPLACE_AFTER_MIN = Duration.ofSeconds(10);
 
@@ -61,6 +69,12 @@ public record PartitionConfig(
 
   public static PartitionConfig defaults() {
     return ConfigLoader.DEFAULTS.partitions();
+  }
+
+  /** The default of {@link #groupsPerNode}. It rises by three, so that nodes lead equally many. */
+  public static int groupsFor(int processors, long diskBytes) {
+    long wanted = Math.max(2L * processors, diskBytes / DISK_BYTES_PER_GROUP);
+    return (int) Math.min(GROUPS_PER_BUSY_NODE, 3 * Math.max(2, (wanted + 2) / 3));
   }
 
   /** Returns a copy with the limits that the machine's memory allows. */

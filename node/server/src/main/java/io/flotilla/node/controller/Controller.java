@@ -58,6 +58,7 @@ public final class Controller {
   private final FullDisks disks;
   private final TopicCommandQueue queue;
   private final NodeWatch nodes;
+  private volatile Supplier<Map<Long, RaftGroupTraffic.Use>> uses = Map::of;
 
   /**
    * @param entryBytesMax largest entry of the metadata's log
@@ -87,6 +88,7 @@ public final class Controller {
    */
   public ReplicaBalancer balancer(Supplier<Map<Long, RaftGroupBytes>> sizes) {
     RaftGroupTraffic traffic = new RaftGroupTraffic(sizes, Time.SYSTEM);
+    uses = traffic::uses;
     return new ReplicaBalancer(raft, proposer, image, config, disks, nodes, traffic);
   }
 
@@ -131,12 +133,7 @@ public final class Controller {
 
   private MetadataCommand creations(MetadataImage now, List<TopicCommandQueue.Change> changes) {
     Placement placement = placement(now);
-    int usual = Math.min(REPLICATION_FACTOR_DEFAULT, now.nodes().size());
-    placement.expect(
-        changes.stream()
-            .mapToInt(change -> requireNonNull(change.created).getReplicationFactor())
-            .map(replicas -> replicas == 0 ? usual : replicas)
-            .sum());
+
     CreateTopics.Builder command = CreateTopics.newBuilder();
     for (Iterator<TopicCommandQueue.Change> each = changes.iterator(); each.hasNext(); ) {
       TopicCommandQueue.Change change = each.next();
@@ -243,7 +240,7 @@ public final class Controller {
     List<NodeInfo> silent = new ArrayList<>(eligibleNodes(now));
     List<NodeInfo> alive = silent.stream().filter(node -> nodes.responds(node, now)).toList();
     silent.removeAll(alive);
-    return new Placement(now, alive, silent, config);
+    return new Placement(now, alive, silent, config).with(uses.get());
   }
 
   /** The nodes that may get replicas: not drained, and with free disk space. */

@@ -1,5 +1,7 @@
 package io.flotilla.node.controller;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
@@ -32,8 +34,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>While nodes have few groups, a topic gets new groups, or reuses empty ones. After that it
- *       joins the groups with the fewest partitions. A topic that requests its own groups always
- *       gets new ones.
+ *       joins the groups with the fewest partitions. Each group in use makes its own Raft entries,
+ *       so few groups are faster than many. Groups that are busy or large do not count, and are
+ *       joined last. A topic that requests its own groups always gets new ones.
  *   <li>Replicas go to the nodes that hold the fewest, and never two to one rack while another rack
  *       is free. The preferred leader is the node that is preferred for the fewest. Both are
  *       counted in partitions, not in groups.
@@ -49,6 +52,7 @@ final class Placement {
   private static final class Carrier {
     final RaftGroupChoice choice;
     final List<NodeLoad> nodes; // the preferred leader first
+    boolean heavy; // busy or large
     int partitions;
     int before; // count before this topic
 
@@ -69,8 +73,11 @@ final class Placement {
     }
   }
 
-  /** The limit on new groups per node, if a batch has too many topics for one each. */
-  private static final int BULK_GROUPS_PER_NODE = 4;
+  /** A group is large from this size on. Replicas move by group, so it should not grow further. */
+  static final long LARGE_BYTES = 16L << 30;
+
+  /** A group is busy from this many bytes a second on. Its entries are then large anyway. */
+  static final long BUSY_BYTES = 4 << 20;
 
   /** The hidden topic has this many Raft groups, so that several nodes can lead coordinators. */
   private static final int HIDDEN_GROUPS = 3;
@@ -83,7 +90,6 @@ final class Placement {
   private final Map<Long, Carrier> carriers = new TreeMap<>(); // existing groups
   private final List<Carrier> shared = new ArrayList<>();
   private final List<ReplicaSet> opened = new ArrayList<>();
-  private long openedMax = Long.MAX_VALUE;
 
   /**
    * Counts the candidates' current load.
@@ -128,16 +134,16 @@ final class Placement {
     nodes.get(0).leaders += partitions;
   }
 
-  /**
-   * Announces a batch of topics. If they must share groups anyway, few are created. So they are
-   * ready sooner, and capacity remains for later topics.
-   *
-   * @param replicas the total with one group per topic
-   */
-  void expect(int replicas) {
-    if (!hasSlots(replicas)) {
-      openedMax = (long) BULK_GROUPS_PER_NODE * loads.size();
-    }
+  /** Marks the groups that are busy or large. Call it before a topic is placed. */
+  Placement with(Map<Long, RaftGroupTraffic.Use> uses) {
+    carriers.forEach(
+        (group, carrier) -> {
+          RaftGroupTraffic.Use use = uses.getOrDefault(group, RaftGroupTraffic.Use.NONE);
+          carrier.heavy =
+              carrier.partitions > 0
+                  && (use.stored() >= LARGE_BYTES || use.written() >= BUSY_BYTES);
+        });
+    return this;
   }
 
   /** The new groups of the placed topics. */
@@ -246,6 +252,7 @@ final class Placement {
             .min(
                 Comparator.<Carrier, Boolean>comparing(one -> one.partitions > 0)
                     .thenComparing(one -> leading.contains(one.leader()))
+                    .thenComparing(one -> one.heavy)
                     .thenComparingInt(one -> one.partitions)
                     .thenComparingInt(one -> one.leader().leaders));
     if (lightest.isPresent() && lightest.get().partitions == 0) {
@@ -254,7 +261,7 @@ final class Placement {
     // Each node should lead a group with this replica count, however many others exist.
     boolean few = fit.size() < groupsFor(Integer.MAX_VALUE);
     boolean mayOpen =
-        (few || (hasSlots(replicas) && opened.size() < openedMax))
+        (few || hasSlots(replicas, fit))
             && nodes(replicas).stream().allMatch(node -> node.groups < limits.groupsMax());
     return mayOpen || (lightest.isEmpty() && chosen.isEmpty())
         ? open(replicas, false)
@@ -265,10 +272,13 @@ final class Placement {
    * Whether responsive nodes are within the average group limit. So a node that was down gets new
    * groups even if others are full.
    */
-  private boolean hasSlots(int replicas) {
+  private boolean hasSlots(int replicas, List<Carrier> fit) {
     List<NodeLoad> alive = loads.values().stream().filter(load -> responds(load)).toList();
     int held = alive.stream().mapToInt(load -> load.groups).sum();
-    return held + replicas <= alive.size() * limits.groupsPerNode();
+    long light = fit.stream().filter(one -> !one.heavy).count();
+    long most = Math.max(limits.groupsPerNode(), PartitionConfig.GROUPS_PER_BUSY_NODE);
+    return (light + 1) * replicas <= (long) alive.size() * limits.groupsPerNode()
+        && held + replicas <= alive.size() * most;
   }
 
   private boolean fits(Carrier carrier, int replicas) {
@@ -313,13 +323,15 @@ final class Placement {
   static List<Long> surplus(MetadataImage image, Set<Integer> goneTopics, int groupsPerNode) {
     List<RaftGroupInfo> groups =
         image.groups().values().stream().filter(group -> !group.exclusive()).toList();
-    int held = groups.stream().mapToInt(group -> group.peers().size()).sum();
+    Multiset<Integer> held = HashMultiset.create(); // replicas, by replication factor
+    groups.forEach(group -> held.add(group.peers().size(), group.peers().size()));
     List<Long> surplus = new ArrayList<>();
     for (RaftGroupInfo group : groups) {
       boolean empty = group.partitions().stream().allMatch(id -> goneTopics.contains(id.topicId()));
-      if (empty && held > image.nodes().size() * groupsPerNode) {
+      int replicas = group.peers().size();
+      if (empty && held.count(replicas) > (long) image.nodes().size() * groupsPerNode) {
         surplus.add(group.group());
-        held -= group.peers().size();
+        held.remove(replicas, replicas);
       }
     }
     return surplus;

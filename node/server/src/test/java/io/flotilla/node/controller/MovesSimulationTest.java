@@ -4,8 +4,10 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.core.metadata.RaftGroupInfo;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -75,6 +77,24 @@ class MovesSimulationTest {
     world.requireBalanced();
 
     world.requireQuietHour();
+  }
+
+  /** An even share would be a quarter. Few groups cannot be divided that finely. */
+  @ParameterizedTest(name = "{0} processors")
+  @ValueSource(ints = {2, 4, 8, 16})
+  void afterGrowingFromThreeNodesToTwelveEachHasSomeLoadAndNoneOverAThird(int processors) {
+    MovesWorld world = new MovesWorld(new Random(1), false, processors);
+    IntStream.range(0, 3).forEach(node -> world.join());
+    IntStream.range(0, 30).forEach(topic -> world.create(6, 3));
+    world.uses.replaceAll((group, use) -> new RaftGroupTraffic.Use(10L << 30, 1e6));
+    long before = world.used(1);
+    IntStream.range(3, 12).forEach(node -> world.join());
+    world.rest();
+    world.requireWhole();
+    List<Long> percent =
+        IntStream.rangeClosed(1, 12).mapToObj(node -> 100 * world.used(node) / before).toList();
+    System.out.printf("%d processors: the nodes hold %s %% of the events%n", processors, percent);
+    assertThat(percent).allSatisfy(share -> assertThat(share).isBetween(16L, 33L));
   }
 
   /** Little is copied except the replicas that the new node gets. */

@@ -43,7 +43,7 @@ final class MovesWorld {
   /** How much a node copies between two plans. */
   private static final long COPIED = STEP * (64L << 20);
 
-  private static final PartitionConfig LIMITS = PartitionConfig.defaults();
+  private final PartitionConfig limits;
 
   final Random random;
   final Metadata metadata = new Metadata();
@@ -63,8 +63,25 @@ final class MovesWorld {
   long bytesMoved;
 
   MovesWorld(Random random) {
+    this(random, random.nextBoolean(), 16);
+  }
+
+  MovesWorld(Random random, boolean racks, int processors) {
     this.random = random;
-    this.racks = random.nextBoolean();
+    this.racks = racks;
+    PartitionConfig d = PartitionConfig.defaults();
+    this.limits =
+        new PartitionConfig(
+            d.inFlightBytesMax(),
+            d.nodeInFlightBytesMax(),
+            d.maxPerNode(),
+            d.groupsPerTopic(),
+            PartitionConfig.groupsFor(processors, 0),
+            d.groupsMax(),
+            d.scrubInterval(),
+            d.scrubBytesPerSecond(),
+            d.replaceAfter(),
+            d.balanceAfter());
   }
 
   void join() {
@@ -86,7 +103,7 @@ final class MovesWorld {
     long spare =
         disks.isEmpty() ? Long.MAX_VALUE : Math.max(0, disk(node.nodeId()) - used(node.nodeId()));
     boolean isNew =
-        now - requireNonNull(joinedAt.get(node.nodeId())) < LIMITS.balanceAfter().toSeconds();
+        now - requireNonNull(joinedAt.get(node.nodeId())) < limits.balanceAfter().toSeconds();
     return down.contains(node.nodeId())
         ? new NodeState(node.draining(), false, since.plusSeconds(1), Duration.ZERO)
         : new NodeState(node.draining(), spare == 0, Duration.ZERO, since, isNew, spare);
@@ -127,9 +144,9 @@ final class MovesWorld {
         .hasSizeLessThanOrEqualTo(MovePlan.MOVES_A_NODE_MAX);
     List<RaftGroupInfo> held =
         placedOn(node).filter(group -> group.wantedNodes().contains(node)).toList();
-    assertThat(held).hasSizeLessThanOrEqualTo(LIMITS.groupsMax());
+    assertThat(held).hasSizeLessThanOrEqualTo(limits.groupsMax());
     assertThat(held.stream().mapToInt(one -> one.partitions().size()).sum())
-        .isLessThanOrEqualTo(LIMITS.maxPerNode());
+        .isLessThanOrEqualTo(limits.maxPerNode());
   }
 
   /** The largest deviation of a node's load from the average, as a fraction of the average. */
@@ -149,7 +166,7 @@ final class MovesWorld {
     MetadataImage image = metadata.image();
     Map<Integer, NodeState> states = new HashMap<>();
     image.nodes().values().forEach(node -> states.put(node.nodeId(), state(node)));
-    return new MovePlan(image, states, LIMITS, uses);
+    return new MovePlan(image, states, limits, uses);
   }
 
   boolean isUp(String peer) {
@@ -216,18 +233,22 @@ final class MovesWorld {
   }
 
   void create() {
+    create(1 + random.nextInt(6), 1 + random.nextInt(3));
+  }
+
+  void create(int partitions, int replicas) {
     MetadataImage image = metadata.image();
     List<NodeInfo> alive = new ArrayList<>();
     List<NodeInfo> silent = new ArrayList<>();
     image.nodes().values().stream()
         .filter(node -> !node.draining())
         .forEach(node -> (down.contains(node.nodeId()) ? silent : alive).add(node));
-    Placement placement = new Placement(image, alive, silent, LIMITS);
+    Placement placement = new Placement(image, alive, silent, limits);
     CreateTopic topic =
         CreateTopic.newBuilder()
             .setName("t" + ++topics)
-            .setPartitions(1 + random.nextInt(6))
-            .setReplicationFactor(1 + random.nextInt(3))
+            .setPartitions(partitions)
+            .setReplicationFactor(replicas)
             .build();
     try {
       CreateTopic placed = placement.place(topic);

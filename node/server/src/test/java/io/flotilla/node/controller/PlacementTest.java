@@ -3,6 +3,7 @@ package io.flotilla.node.controller;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Maps;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
@@ -22,6 +23,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which Raft groups topics are placed in. New groups are checked by their lists of peers. */
 class PlacementTest {
@@ -99,18 +102,44 @@ class PlacementTest {
         .toList();
   }
 
-  @Test
-  void aBatchWithTooManyTopicsForOneGroupEachLeavesRoom() {
-    assertThat(openedByOneCommand(32)).isEqualTo(32);
-    assertThat(openedByOneCommand(33)).isEqualTo(12);
+  @ParameterizedTest(name = "{0} processors, {1} GiB: {2} groups")
+  @CsvSource({"1,10,6", "2,250,6", "4,250,9", "8,250,18", "16,250,32", "64,10,32", "2,2000,32"})
+  void thirtyTopicsGetAsManyGroupsAsTheMachineNeeds(int processors, long diskGib, int groups) {
+    int perNode = PartitionConfig.groupsFor(processors, diskGib << 30);
+    Placement placement =
+        new Placement(MetadataImage.EMPTY, nodes("", "", ""), List.of(), limits(1, perNode, 50));
+    IntStream.range(0, 30).forEach(i -> assertThat(place(placement, topic(3, 3))).hasSize(3));
+    assertThat(placement.opened()).hasSize(groups);
   }
 
-  private static int openedByOneCommand(int topics) {
+  @Test
+  void busyAndLargeGroupsAreReplacedByNewOnesForLaterTopics() {
     Placement placement =
-        new Placement(MetadataImage.EMPTY, nodes("", "", ""), List.of(), limits(1, 32, 50));
-    placement.expect(3 * topics);
-    IntStream.range(0, topics).forEach(i -> place(placement, topic(1, 3)));
-    return placement.opened().size();
+        new Placement(
+                carrying(1, 1, 9, 9, 9, 9), nodes("", "", ""), List.of(), limits(1, PER_NODE, 50))
+            .with(
+                Map.of(
+                    1000L,
+                    new RaftGroupTraffic.Use(Placement.LARGE_BYTES, 0),
+                    1001L,
+                    new RaftGroupTraffic.Use(0, (double) Placement.BUSY_BYTES)));
+    for (int i = 0; i < 30; i++) {
+      assertThat(joined(placement, topic(1, 3))).doesNotContain(1000L, 1001L);
+    }
+    assertThat(placement.opened()).hasSize(2);
+  }
+
+  @Test
+  void aNodeWithThirtyTwoLargeGroupsGetsNoMore() {
+    MetadataImage image = carrying(IntStream.range(0, 32).map(i -> 1).toArray());
+    Placement placement =
+        new Placement(image, nodes("", "", ""), List.of(), limits(1, PER_NODE, 50))
+            .with(
+                Maps.asMap(
+                    image.groups().keySet(),
+                    group -> new RaftGroupTraffic.Use(Placement.LARGE_BYTES, 0)));
+    assertThat(joined(placement, topic(6, 3))).hasSize(3);
+    assertThat(placement.opened()).isEmpty();
   }
 
   @Test
@@ -209,7 +238,7 @@ class PlacementTest {
   @Test
   void eachNumberOfReplicasHasGroupsForAllNodesToLead() {
     Placement placement =
-        new Placement(carrying(1, 1, 1), nodes("", "", ""), List.of(), limits(1, 3, 50));
+        new Placement(carrying(1, 1, 1), nodes("", "", ""), List.of(), limits(1, 1, 50));
     for (int i = 0; i < 3; i++) {
       assertThat(joined(placement, topic(1, 1))).containsExactly(0L);
     }

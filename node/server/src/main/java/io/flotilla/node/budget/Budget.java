@@ -216,4 +216,12 @@ public final class Budget implements AutoCloseable {
   public void close() {
     scheduler.close();
   }
+
+  /**
+   * Runs a step when the task of this call thread has ended, so that it sees all that the task has
+   * done. Other threads run it at once.
+   */
+  public static void afterTask(Runnable step) {
+    Scheduler.afterTask(step);
+  }
 }

@@ -3,7 +3,9 @@ package io.flotilla.node.budget;
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.flotilla.node.model.Time;
 import io.flotilla.task.TaskThread;
+import java.util.ArrayDeque;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -46,6 +48,9 @@ final class Scheduler {
 
   /** Who pays for the task that runs on this thread. */
   private static final ThreadLocal<@Nullable Share> PAYER = new ThreadLocal<>();
+
+  /** What runs when this thread's task has ended. Null on other threads. */
+  private static final ThreadLocal<@Nullable Queue<Runnable>> AFTER_TASK = new ThreadLocal<>();
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition work = lock.newCondition();
@@ -128,6 +133,15 @@ final class Scheduler {
         && share.spentNanos < LOGIN_NANOS;
   }
 
+  static void afterTask(Runnable step) {
+    Queue<Runnable> after = AFTER_TASK.get();
+    if (after == null) {
+      step.run();
+    } else {
+      after.add(step);
+    }
+  }
+
   static String currentCaller() {
     Share payer = PAYER.get();
     return payer == null ? "other threads" : payer.caller.name;
@@ -157,6 +171,7 @@ final class Scheduler {
   }
 
   private void work() {
+    AFTER_TASK.set(new ArrayDeque<>());
     long before = Budget.threadNanos();
     lock.lock();
     try {
@@ -181,11 +196,14 @@ final class Scheduler {
   private long runUnlocked(Runnable task) {
     lock.unlock();
     try {
-      try {
-        task.run();
-      } catch (RuntimeException | Error e) {
-        Thread thread = Thread.currentThread();
-        thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
+      Queue<Runnable> after = Objects.requireNonNull(AFTER_TASK.get());
+      for (Runnable next = task; next != null; next = after.poll()) {
+        try {
+          next.run();
+        } catch (RuntimeException | Error e) {
+          Thread thread = Thread.currentThread();
+          thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
+        }
       }
       return Budget.threadNanos();
     } finally {

@@ -178,6 +178,13 @@ public final class HealthMonitor implements AutoCloseable {
             .map(id -> links.computeIfAbsent(id, node -> new LinkProbe(router.channels(), node)))
             .toList();
     probes.forEach(LinkProbe::poll);
+    router
+        .conditions()
+        .roundTripMs(
+            probes.stream()
+                .flatMap(one -> one.roundTripMs().stream())
+                .min(Long::compare)
+                .orElse(0L));
     boolean suspect = probes.stream().anyMatch(LinkProbe::isSuspect);
     Map<Integer, Samples> lateMs = new HashMap<>();
     for (int i = 0; i < probes.size(); i++) {

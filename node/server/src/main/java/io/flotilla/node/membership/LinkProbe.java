@@ -1,5 +1,6 @@
 package io.flotilla.node.membership;
 
+import com.google.common.collect.EvictingQueue;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.router.NodeChannels;
 import io.flotilla.node.router.PeerChannels;
@@ -8,6 +9,8 @@ import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -29,6 +32,7 @@ final class LinkProbe implements AutoCloseable {
   private static final long REFUSED = -1;
 
   final Samples lateMs = new Samples();
+  private final Queue<Long> recentMs = EvictingQueue.create(5);
   private final NodeChannels channels;
   private final int node;
 
@@ -65,6 +69,7 @@ final class LinkProbe implements AutoCloseable {
         close();
       } else {
         bestMs = Math.min(bestMs, lastMs);
+        recentMs.add(lastMs);
         echoes++;
       }
     }
@@ -80,6 +85,11 @@ final class LinkProbe implements AutoCloseable {
   /** Whether this link must be probed more often, because it was slow a moment ago. */
   boolean isSuspect() {
     return Math.max(worstMs, lateMs.worst(1)) > HealthVerdict.LINK_MS_MAX;
+  }
+
+  /** The fastest of the last few echoes; empty if the node does not answer. */
+  Optional<Long> roundTripMs() {
+    return recentMs.stream().min(Long::compare);
   }
 
   /** Starts an echo, unless one is running. */
@@ -127,5 +137,6 @@ final class LinkProbe implements AutoCloseable {
     lastMs = 0;
     worstMs = 0;
     lateMs.clear();
+    recentMs.clear();
   }
 }

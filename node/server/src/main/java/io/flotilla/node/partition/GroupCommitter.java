@@ -3,9 +3,11 @@ package io.flotilla.node.partition;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.node.budget.Budget;
 import io.flotilla.node.core.machine.CommandKind;
 import io.flotilla.node.metrics.TrafficMeters;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.raft.group.ProposalException;
 import io.flotilla.proto.state.v1.AppendOutcome;
@@ -19,7 +21,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -28,11 +29,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Group commit (unrelated to consumer groups): merges the batches of many producers, trims,
  * compaction steps, offset commits and coordinators' commands into a few large Raft entries. An
- * idle Raft group proposes the first batch immediately. Later batches wait until no entry is in
- * flight. They are proposed earlier if they fill a large entry and fewer than {@code
- * entriesInFlightMax} are in flight. On a busy machine, small entries also wait for the {@link
- * CommitDelay}. Thread-safe; a partition's batches keep their order of arrival. The callers' limits
- * on in-flight bytes bound the queues.
+ * idle Raft group proposes the batches of a request immediately. Later batches wait until no entry
+ * is in flight. They are proposed earlier if they fill a large entry and fewer than {@code
+ * entriesInFlightMax} are in flight. {@link CommitDelay} delays small entries on a busy machine,
+ * and pipelines them between distant nodes. Thread-safe; a partition's batches keep their order of
+ * arrival. The callers' limits on in-flight bytes bound the queues.
  *
  * <p>Each partition has a queue. Entries are filled from the queues in turn, with an equal share of
  * bytes for each (deficit round robin). So a busy partition does not starve the others in its
@@ -40,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupCommitter {
 
-  /** Maximum number of entries of one Raft group that are proposed and not yet applied. */
+  /** A large entry waits while this many of its Raft group are proposed and not yet applied. */
   static final int ENTRIES_IN_FLIGHT_MAX = 4;
 
   /** Minimum size of an entry while others are in flight; smaller ones wait for more batches. */
@@ -51,6 +52,9 @@ final class GroupCommitter {
    * batch of a quiet topic has to wait for the entries in flight.
    */
   static final int SHARED_ENTRY_BYTES_MAX = 256 << 10;
+
+  /** That limit applies only if two topics have had commands within this time. */
+  static final long CONTENDED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** Bytes that a partition may add to entries in each turn. */
   private static final int TURN_BYTES = 64 << 10;
@@ -89,10 +93,15 @@ final class GroupCommitter {
     }
   }
 
+  /** Runs a task later, on a thread that may block. */
+  interface Timer {
+    void after(long nanos, Runnable task);
+  }
+
   private final Function<ByteString, CompletableFuture<ByteString>> log;
   private final Time time;
   private final CommitDelay delay;
-  private final Executor pumps;
+  private final Timer timer;
   private final int entryBytesMax;
   private final int entriesInFlightMax;
 
@@ -123,19 +132,32 @@ final class GroupCommitter {
   @GuardedBy("this")
   private long delayEndNanos;
 
+  /** Whether a timer will call {@link #pump}. */
+  @GuardedBy("this")
+  private boolean timerSet;
+
+  @GuardedBy("this")
+  private long lastProposalNanos;
+
+  @GuardedBy("this")
+  private int lastTopicId;
+
+  @GuardedBy("this")
+  private long contendedUntilNanos;
+
   private volatile boolean shared;
 
   /**
    * @param log proposes an entry to the Raft group; completes when it is applied
    * @param time the leader's clock, which timestamps each entry
-   * @param pumps runs the next proposal after one has completed, because the completing thread must
-   *     not be blocked
+   * @param timer also runs the next proposal after one has completed, because the completing thread
+   *     must not be blocked
    */
   GroupCommitter(
       Function<ByteString, CompletableFuture<ByteString>> log,
       Time time,
       CommitDelay delay,
-      Executor pumps,
+      Timer timer,
       int entryBytesMax,
       int entriesInFlightMax,
       TrafficMeters traffic) {
@@ -143,7 +165,9 @@ final class GroupCommitter {
     this.time = time;
     this.delay = delay;
     this.delayEndNanos = time.nanos();
-    this.pumps = pumps;
+    this.contendedUntilNanos = time.nanos();
+
+    this.timer = timer;
     this.entryBytesMax = entryBytesMax;
     this.entriesInFlightMax = entriesInFlightMax;
 
@@ -175,6 +199,8 @@ final class GroupCommitter {
       if (refused != null) {
         return CompletableFuture.failedFuture(refused);
       }
+      noteTopic(PartitionId.of(wanted.getPartitionId()).topicId());
+      beginDelay(CommandKind.of(wanted).limit() != CommandKind.Limit.NONE);
       Turn turn = queues.get(wanted.getPartitionId());
       if (turn == null) {
         turn = new Turn(wanted.getPartitionId());
@@ -184,7 +210,8 @@ final class GroupCommitter {
       turn.queue.add(pending);
       queuedBytes += pending.bytes();
     }
-    pump();
+    Budget.afterTask(this::pump); // The request may have more batches for this group.
+
     return pending.future;
   }
 
@@ -196,10 +223,35 @@ final class GroupCommitter {
   CompletableFuture<Void> barrier() {
     CompletableFuture<Void> barrier = new CompletableFuture<>();
     synchronized (this) {
+      beginDelay(false);
       barriers.add(barrier);
     }
-    pump();
+    Budget.afterTask(this::pump);
     return barrier;
+  }
+
+  private synchronized boolean isEmpty() {
+    return turns.isEmpty() && barriers.isEmpty();
+  }
+
+  /**
+   * The first command of an entry decides how long it waits.
+   *
+   * @param mayWait false for barriers and background work: they are few, but come in long chains
+   */
+  private synchronized void beginDelay(boolean mayWait) {
+    if (!mayWait) {
+      delayEndNanos = time.nanos();
+    } else if (isEmpty()) {
+      delayEndNanos = delay.nextTick();
+    }
+  }
+
+  private synchronized void noteTopic(int topicId) {
+    if (lastTopicId != 0 && topicId != lastTopicId) {
+      contendedUntilNanos = time.nanos() + CONTENDED_NANOS;
+    }
+    lastTopicId = topicId;
   }
 
   /** Proposes entries while any are ready. Only one thread does so at a time, to keep the order. */
@@ -219,21 +271,49 @@ final class GroupCommitter {
 
   /** Returns the next entry to propose. An empty one ends the loop in {@link #pump}. */
   private synchronized Entry next() {
-    int bytesMax = shared ? Math.min(SHARED_ENTRY_BYTES_MAX, entryBytesMax) : entryBytesMax;
-    boolean delayed = queuedBytes < CommitDelay.BYTES_MAX && time.nanos() - delayEndNanos < 0;
-    boolean worthwhile =
-        (inFlight == 0 && !delayed)
-            || (inFlight < entriesInFlightMax
-                && queuedBytes >= Math.min(ENTRY_BYTES_MIN, bytesMax));
-    if ((turns.isEmpty() && barriers.isEmpty()) || !worthwhile) {
+    boolean contended = shared && time.nanos() - contendedUntilNanos < 0;
+    int bytesMax = contended ? Math.min(SHARED_ENTRY_BYTES_MAX, entryBytesMax) : entryBytesMax;
+    if (isEmpty() || !isDue(bytesMax)) {
       pumping = false;
       return Entry.NONE;
     }
     List<Pending> entry = take(bytesMax);
     inFlight++;
+    lastProposalNanos = time.nanos();
     List<CompletableFuture<Void>> waiting = barriers;
     barriers = new ArrayList<>();
     return new Entry(entry, waiting);
+  }
+
+  /** Whether to propose now. If not, a timer or the end of an entry in flight asks again. */
+  private synchronized boolean isDue(int bytesMax) {
+    if (queuedBytes >= Math.min(ENTRY_BYTES_MIN, bytesMax) && inFlight < entriesInFlightMax) {
+      return true;
+    }
+    if (Math.min(queuedBytes, bytesMax) >= ENTRY_BYTES_MIN) {
+      return false;
+    }
+    long now = time.nanos();
+    long waitNanos = queuedBytes < CommitDelay.BYTES_MAX ? delayEndNanos - now : 0;
+    if (inFlight > 0) {
+      long gapNanos = delay.pipeliningGapNanos();
+      if (gapNanos == 0 || inFlight >= CommitDelay.PIPELINED_MAX) {
+        return false;
+      }
+      waitNanos = Math.max(waitNanos, lastProposalNanos + gapNanos - now);
+    }
+    if (waitNanos > 0 && !timerSet) {
+      timerSet = true;
+      timer.after(waitNanos, this::timerEnded);
+    }
+    return waitNanos <= 0;
+  }
+
+  private void timerEnded() {
+    synchronized (this) {
+      timerSet = false;
+    }
+    pump();
   }
 
   /** Takes batches from the queues in turn until the next does not fit. The first always fits. */
@@ -288,22 +368,18 @@ final class GroupCommitter {
       Entry entry, long proposedNanos, @Nullable ByteString bytes, @Nullable Throwable fault) {
     long now = time.nanos();
     int siblings = entry.batches.stream().mapToInt(one -> CommitDelay.siblings(one.command)).sum();
-    long delayNanos = fault == null ? delay.after(siblings, now - proposedNanos) : 0;
     boolean more;
     synchronized (this) {
       inFlight--;
-      delayEndNanos = now + delayNanos;
-      more =
-          delayNanos == 0
-              ? !turns.isEmpty() || !barriers.isEmpty()
-              : queuedBytes >= CommitDelay.BYTES_MAX;
+      more = !isEmpty();
+    }
+    if (fault == null) {
+      boolean small =
+          entry.batches.stream().mapToLong(Pending::bytes).sum() < CommitDelay.BYTES_MAX;
+      delay.applied(small ? siblings : 0, now - proposedNanos);
     }
     if (more) {
-      pumps.execute(this::pump);
-    }
-    if (delayNanos > 0) {
-      CompletableFuture.delayedExecutor(delayNanos, TimeUnit.NANOSECONDS, pumps)
-          .execute(this::pump);
+      timer.after(0, this::pump);
     }
     if (fault != null || bytes == null) {
       entry.fail(ProposalException.rejection(fault));

@@ -33,9 +33,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
@@ -124,13 +126,19 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     this.nodeInFlight = new Slots(config.nodeInFlightBytesMax());
     int threads = Math.max(2, Runtime.getRuntime().availableProcessors() / 2);
     this.pumps = Executors.newFixedThreadPool(threads, TaskThread.daemons("flotilla-propose"));
+    CommitDelay delay =
+        new CommitDelay(time, CommitDelay::machineLoad, raft.conditions()::roundTripMs);
     this.newCommitter =
         replica ->
             new GroupCommitter(
                 replica::propose,
                 time,
-                CommitDelay.OF_MACHINE,
-                pumps,
+                delay,
+                (nanos, task) ->
+                    (nanos == 0
+                            ? pumps
+                            : CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, pumps))
+                        .execute(task),
                 raftConfig.entryBytesMax(),
                 GroupCommitter.ENTRIES_IN_FLIGHT_MAX,
                 traffic);

@@ -2,10 +2,10 @@ package io.flotilla.node.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.node.budget.Budget;
 import io.flotilla.node.metrics.NodeMeters;
 import io.flotilla.node.metrics.TrafficMeters;
 import io.flotilla.node.model.FlotillaException;
@@ -22,11 +22,13 @@ import io.flotilla.proto.types.v1.EventBatch;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.BlockingQueue;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests when a batch waits, and which batches share a Raft entry. The test fakes the log. */
 class GroupCommitterTest {
@@ -59,34 +61,39 @@ class GroupCommitterTest {
   private final NodeMeters meters = new NodeMeters();
   private final List<Entry> log = new ArrayList<>();
   private final ManualTime time = new ManualTime();
-  private final Thread test = Thread.currentThread();
-  private final BlockingQueue<Runnable> due = new LinkedBlockingQueue<>();
+  private final TreeMap<Long, List<Runnable>> timers = new TreeMap<>();
+  private long roundTripMs;
   private double cpuLoad;
   private final List<CompletableFuture<AppendOutcome>> responses = new ArrayList<>();
 
   private boolean closed;
   private int sequence;
-  private final GroupCommitter committer =
-      new GroupCommitter(
-          this::propose,
-          time,
-          new CommitDelay(() -> cpuLoad),
-          this::pump,
-          ENTRY_BYTES_MAX,
-          IN_FLIGHT_MAX,
-          new TrafficMeters(meters, 1, new ManualTime()));
+  private final CommitDelay delay = new CommitDelay(time, () -> cpuLoad, () -> roundTripMs);
+  private final TrafficMeters traffic = new TrafficMeters(meters, 1, new ManualTime());
+  private GroupCommitter committer = newGroup();
+
+  private GroupCommitter newGroup() {
+    return new GroupCommitter(
+        this::propose, time, delay, this::after, ENTRY_BYTES_MAX, IN_FLIGHT_MAX, traffic);
+  }
 
   @AfterEach
   void close() {
     meters.close();
   }
 
-  /** Runs a task at once. That of a timer is kept until the test has moved its clock. */
-  private void pump(Runnable task) {
-    if (Thread.currentThread().equals(test)) {
+  private void after(long nanos, Runnable task) {
+    if (nanos == 0) {
       task.run();
     } else {
-      due.add(task);
+      timers.computeIfAbsent(time.nanos() + nanos, any -> new ArrayList<>()).add(task);
+    }
+  }
+
+  private void pass(long ms) {
+    time.pass(Duration.ofMillis(ms));
+    while (!timers.isEmpty() && timers.firstKey() <= time.nanos()) {
+      timers.pollFirstEntry().getValue().forEach(Runnable::run);
     }
   }
 
@@ -123,51 +130,130 @@ class GroupCommitterTest {
     return log.stream().map(Entry::batches).toList();
   }
 
-  /** Applies an entry of this many batches after a second, with one more batch queued. */
-  private void applySlowEntry(int batches) {
-    append(100);
-    for (int i = 0; i < batches; i++) {
-      append(100);
+  /** For one period, so many groups have a batch in flight all the time. */
+  private void load(int groups, int bytes, long entryMs) {
+    for (long end = time.nanos() + CommitDelay.PERIOD_NANOS; time.nanos() - end < 0; ) {
+      for (int i = 0; i < groups; i++) {
+        committer = newGroup();
+        append(bytes);
+      }
+      pass(entryMs);
+      log.forEach(Entry::applied);
+      log.clear();
     }
-    log.get(0).applied();
-    append(100);
-    time.pass(Duration.ofSeconds(1));
-    log.get(1).applied();
+    responses.clear();
   }
 
   @Test
-  void onABusyMachineSmallBatchesGatherForAShortTime() {
+  void onABusyMachineAllGroupsProposeAtTheSameTick() {
     cpuLoad = 1;
-    applySlowEntry(CommitDelay.SIBLINGS_MIN);
+    load(3, 100, 5);
     append(100);
-    assertThat(entries()).hasSize(2);
+    pass(4);
+    append(100);
+    committer = newGroup();
+    append(100);
+    pass(5);
+    assertThat(entries()).isEmpty();
+    pass(1);
+    assertThat(entries()).containsExactly(2, 1);
+  }
 
-    time.pass(Duration.ofNanos(CommitDelay.NANOS_MAX));
-    await().until(() -> !due.isEmpty());
-    due.remove().run();
-    assertThat(entries()).containsExactly(1, 4, 2);
+  @Test
+  void theDelayHasALimitAndEndsWithTheLoad() {
+    cpuLoad = 1;
+    load(3, 100, 1_000);
+    append(100);
+    assertThat(entries()).isEmpty();
+    pass(Duration.ofNanos(CommitDelay.NANOS_MAX).toMillis());
+    log.get(0).applied();
+    pass(1_000);
+    append(100);
+    assertThat(entries()).containsExactly(1, 1);
   }
 
   @Test
   void enoughBytesEndTheDelay() {
     cpuLoad = 1;
-    applySlowEntry(CommitDelay.SIBLINGS_MIN);
+    load(3, 100, 5);
+    append(100);
     append(CommitDelay.BYTES_MAX);
-    assertThat(entries()).containsExactly(1, 4, 2);
+    assertThat(entries()).containsExactly(2);
   }
 
   @Test
-  void fewPublishersAreNeverDelayed() {
+  void barriersAndCompactionAreNotDelayed() {
     cpuLoad = 1;
-    applySlowEntry(CommitDelay.SIBLINGS_MIN - 1);
-    assertThat(entries()).containsExactly(1, 3, 1);
+    load(3, 100, 5);
+    append(100);
+    var unused = committer.barrier();
+    log.get(0).applied();
+    submit(PARTITION, PartitionCommand.newBuilder().setCompact(Compact.getDefaultInstance()));
+    assertThat(entries()).containsExactly(1, 1);
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({"one publisher,1,1,100", "idle processors,0.3,20,100", "large entries,1,3,100000"})
+  void nobodyIsDelayedWith(String what, double cpu, int groups, int bytes) {
+    cpuLoad = cpu;
+    load(groups, bytes, 5);
+    append(100);
+    assertThat(entries()).as(what).containsExactly(1);
   }
 
   @Test
-  void nobodyIsDelayedWhileProcessorsAreIdle() {
-    cpuLoad = 0.3;
-    applySlowEntry(20);
-    assertThat(entries()).containsExactly(1, 20, 1);
+  void betweenDistantNodesEntriesAreSpreadOverTheRoundTripAndKeepTheirOrder() {
+    roundTripMs = 60;
+    load(1, 100, 64);
+    for (int i = 0; i < 20; i++) {
+      append(100);
+      pass(4);
+    }
+    assertThat(entries()).containsExactly(1, 1, 2, 2, 2, 2, 2, 2);
+    for (int i = 0; i <= CommitDelay.PIPELINED_MAX; i++) {
+      log.get(i).applied();
+    }
+    assertThat(responses).allMatch(CompletableFuture::isDone);
+    assertThat(log.stream().flatMap(entry -> entry.command.getCommandsList().stream()))
+        .map(one -> one.getAppend().getFirstSequence())
+        .isSorted();
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, 20})
+  void entriesThatMostlyWaitForTheNodesAreNotPipelined(long networkMs) {
+    roundTripMs = networkMs;
+    load(1, 100, 64);
+    append(100);
+    append(100);
+    pass(50);
+    assertThat(entries()).containsExactly(1);
+  }
+
+  @Test
+  void theBatchesOfOneRequestShareAnEntry() {
+    try (Budget budget = new Budget(new Budget.Limits(1 << 20, 4, 1, 2), meters, time)) {
+      budget
+          .unlimited("a request", () -> {})
+          .execute(
+              () -> {
+                append(100);
+                append(new PartitionId(1, 1), 100);
+              });
+    }
+    assertThat(entries()).containsExactly(2);
+  }
+
+  @Test
+  void anIdleTopicDoesNotLimitTheEntriesOfABusyOne() {
+    committer.shared(true);
+    append(new PartitionId(2, 0), 100);
+    append(60_000);
+    time.pass(Duration.ofNanos(GroupCommitter.CONTENDED_NANOS));
+    for (int i = 0; i < 10; i++) {
+      append(60_000);
+    }
+    assertThat(entries()).containsExactly(1, 9);
   }
 
   @Test
@@ -229,6 +315,7 @@ class GroupCommitterTest {
   void aQuietPartitionGoesWithTheNextEntryHoweverMuchABusyOneHas() {
     committer.shared(true);
     PartitionId quiet = new PartitionId(2, 0);
+    append(quiet, 100);
     for (int i = 0; i < 40; i++) {
       append(60_000);
     }

@@ -21,6 +21,7 @@ public final class NodeConditions {
   private volatile Map<Integer, NodeHealth> others = Map.of();
   private volatile Map<Long, RaftGroupLeader> leaders = Map.of();
   private volatile long leadersNanos;
+  private volatile long roundTripMs;
 
   public NodeConditions(String peerId) {
     nodeId = NodeIdentity.nodeIdOf(peerId);
@@ -35,6 +36,15 @@ public final class NodeConditions {
   public void update(NodeHealth self, Map<Integer, NodeHealth> reporting) {
     others = Map.copyOf(reporting);
     own = self;
+  }
+
+  /** The round trip to the nearest of a few nodes, of other racks if possible; 0 if unknown. */
+  public long roundTripMs() {
+    return roundTripMs;
+  }
+
+  public void roundTripMs(long measured) {
+    roundTripMs = measured;
   }
 
   public NodeHealth own() {

@@ -73,6 +73,22 @@ public final class Holding implements AutoCloseable {
     }
   }
 
+  /**
+   * Changes the amount of a cache, also in the pool of {@link #limitBy}. It grows only while most
+   * of each pool stays free, so it takes nothing that a request needs.
+   */
+  public boolean tryResize(long total) {
+    synchronized (ledger) {
+      long more = total - amount;
+      if ((more > 0 && !ledger.isMostlyFree(pool, more))
+          || (part != null && !part.tryResize(total))) {
+        return false;
+      }
+      add(more);
+      return !closed;
+    }
+  }
+
   private boolean tryAdd(long more, boolean evictsOwn) {
     synchronized (ledger) {
       boolean added = !closed && ledger.tryAdd(leaf, pool, more, evictsOwn);

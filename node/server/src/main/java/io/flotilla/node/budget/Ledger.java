@@ -77,6 +77,11 @@ final class Ledger {
     return share.held[pool.ordinal()];
   }
 
+  /** Whether three quarters of the pool would be free with this much more. */
+  synchronized boolean isMostlyFree(Pool pool, long more) {
+    return held(root, pool) + more <= limit(pool) / 4;
+  }
+
   synchronized long rejections(Pool pool) {
     return rejections[pool.ordinal()];
   }

@@ -66,6 +66,18 @@ class BudgetSharesTest {
   }
 
   @Test
+  void aCacheGrowsOnlyIntoSpareMemoryAndDisconnectsNobody() {
+    Holding cache = user("anna").hold(Pool.HEAP);
+    cache.limitBy(Pool.STREAMS);
+    assertThat(cache.tryResize(16 * MIB)).isFalse();
+    assertThat(cache.tryResize(15 * MIB)).isTrue();
+    user("ben").hold(Pool.HEAP).add(60 * MIB);
+    assertThat(cache.tryResize(MIB)).isTrue();
+    assertThat(cache.tryResize(2 * MIB)).isFalse();
+    assertThat(disconnected).isEmpty();
+  }
+
+  @Test
   void ofSeveralHoldingsThatGrowInStepsTheLastGetsAllTheRoom() {
     Holding first = user("anna").hold(Pool.HEAP);
     Holding second = user("anna").hold(Pool.HEAP);

@@ -5,6 +5,7 @@ import io.flotilla.kafka.wire.protocol.ApiKeys;
 import io.flotilla.node.broker.Broker;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.budget.Holding;
+import io.flotilla.node.budget.Pool;
 import io.flotilla.node.config.KafkaConfig;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.security.AuthenticatedUser;
@@ -49,6 +50,7 @@ public final class Connection implements Receiver {
   private final KafkaConfig.Listener listener;
   private final Deque<Exchange> open = new ArrayDeque<>();
   private final Map<Class<?>, Object> states = new ConcurrentHashMap<>();
+  private final CompletableFuture<@Nullable Void> gone = new CompletableFuture<>();
   private volatile @Nullable FlotillaException ending;
   private long openBytes;
   private boolean opening;
@@ -71,6 +73,14 @@ public final class Connection implements Receiver {
   /** What handlers keep for as long as the connection lasts, one object a class. Thread-safe. */
   public <T> T state(Class<T> type, Supplier<T> first) {
     return type.cast(states.computeIfAbsent(type, any -> first.get()));
+  }
+
+  /** A holding for the heap of such state. It is closed with the connection. Thread-safe. */
+  public Holding holdState() {
+    Holding heap = transport.account().hold(Pool.HEAP);
+    heap.limitBy(Pool.STREAMS);
+    var unused = gone.thenRun(heap::close);
+    return heap;
   }
 
   /** Thread-safe. */
@@ -266,6 +276,7 @@ public final class Connection implements Receiver {
     List<Exchange> ended = List.copyOf(open);
     open.clear();
     ended.forEach(each -> each.call.end());
+    gone.complete(null);
     transport.close();
   }
 }

@@ -28,12 +28,15 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** The Fetch API, without sessions (KIP-227). Leader epochs are ignored. Thread-safe. */
+/** The Fetch API. Leader epochs are ignored. Thread-safe. */
 public record Fetch(RecordReadApi reader) {
 
   private static final int OLDEST = 4;
   private static final int ZSTD_SINCE = 10;
   private static final int READ_COMMITTED = 1;
+
+  /** The heap that a fetch needs for each partition. */
+  private static final int PARTITION_BYTES = 512;
 
   public Api<FetchRequestData> api() {
     return Api.of(ApiKeys.FETCH, OLDEST, 12, FetchRequestData.class, this::serve)
@@ -41,14 +44,30 @@ public record Fetch(RecordReadApi reader) {
   }
 
   private CompletableFuture<FetchResponseData> serve(FetchRequestData request, Call call) {
-    if (request.sessionEpoch() > 0) {
-      return CompletableFuture.completedFuture(
-          new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
+    FetchSession session =
+        call.connection()
+            .state(FetchSession.class, () -> new FetchSession(call.connection().holdState()));
+    List<Wanted> listed = listed(request);
+
+    Errors error = session.update(request, listed);
+    if (error != Errors.NONE) {
+      return CompletableFuture.completedFuture(new FetchResponseData().setErrorCode(error.code()));
     }
-    return call.admit(FetchRequest.getDescriptor(), Duration.ofMillis(request.maxWaitMs()))
-        .thenCompose(admission -> reader.fetch(admission, request(request, call)))
-        .thenApply(fetched -> response(request, fetched))
-        .exceptionally(Fetch::throttled);
+    List<Wanted> parts = session.id() == 0 ? listed : session.wanted();
+    int continued = request.sessionEpoch() > 0 ? session.id() : 0;
+    return CompletableFuture.completedFuture(unlistedBytes(parts, listed.size()))
+        .thenAccept(call::reserve)
+        .thenCompose(
+            reserved ->
+                call.admit(FetchRequest.getDescriptor(), Duration.ofMillis(request.maxWaitMs())))
+        .thenCompose(admission -> reader.fetch(admission, request(request, parts, call)))
+        .thenApply(fetched -> response(request, session, parts, fetched))
+        .exceptionally(thrown -> throttled(thrown).setSessionId(continued));
+  }
+
+  /** The partitions that the request lists were charged when it was parsed. */
+  private static long unlistedBytes(List<Wanted> parts, int listed) {
+    return PARTITION_BYTES * Math.max(0L, (long) parts.size() - listed);
   }
 
   /** Over its quota, a consumer gets an empty response that tells it how long to pause. */
@@ -61,7 +80,7 @@ public record Fetch(RecordReadApi reader) {
     return new FetchResponseData().setThrottleTimeMs(Ints.saturatedCast(pause.toMillis()));
   }
 
-  private static Request request(FetchRequestData request, Call call) {
+  private static List<Wanted> listed(FetchRequestData request) {
     List<Wanted> parts = new ArrayList<>();
     for (FetchTopic topic : request.topics()) {
       for (FetchPartition one : topic.partitions()) {
@@ -69,6 +88,10 @@ public record Fetch(RecordReadApi reader) {
             new Wanted(topic.topic(), one.partition(), one.fetchOffset(), one.partitionMaxBytes()));
       }
     }
+    return parts;
+  }
+
+  private static Request request(FetchRequestData request, List<Wanted> parts, Call call) {
     // kafka-python 2.0 uses the oldest version, and fails if it gets only an empty batch.
     Filler empty = call.version() == OLDEST ? Filler.EMPTY_BATCH_NEVER_ALONE : Filler.EMPTY_BATCH;
     return new Request(
@@ -86,35 +109,41 @@ public record Fetch(RecordReadApi reader) {
     return level == READ_COMMITTED ? Isolation.READ_COMMITTED : Isolation.READ_UNCOMMITTED;
   }
 
-  private static FetchResponseData response(FetchRequestData request, Fetched fetched) {
+  private static FetchResponseData response(
+      FetchRequestData request, FetchSession session, List<Wanted> parts, Fetched fetched) {
     FetchResponseData response =
-        new FetchResponseData().setThrottleTimeMs(Ints.saturatedCast(fetched.throttleMs()));
+        new FetchResponseData()
+            .setSessionId(session.id())
+            .setThrottleTimeMs(Ints.saturatedCast(fetched.throttleMs()));
     Iterator<Read> reads = fetched.parts().iterator();
-    for (FetchTopic topic : request.topics()) {
-      FetchableTopicResponse answered = new FetchableTopicResponse().setTopic(topic.topic());
-      for (FetchPartition one : topic.partitions()) {
-        Read read = reads.next();
-        FlotillaException why = read.failure();
-        Errors error = why == null ? Errors.NONE : error(why);
-        boolean listsAborted =
-            why == null
-                ? request.isolationLevel() == READ_COMMITTED
-                : error != Errors.OFFSET_OUT_OF_RANGE;
-        answered
-            .partitions()
-            .add(
-                new PartitionData()
-                    .setPartitionIndex(one.partition())
-                    .setErrorCode(error.code())
-                    .setHighWatermark(read.bounds().end())
-                    .setLastStableOffset(read.bounds().stable())
-                    .setLogStartOffset(read.bounds().start())
-                    .setAbortedTransactions(listsAborted ? List.of() : null)
-                    .setRecords(new RecordParts(read.records())));
+    FetchableTopicResponse topic = null;
+    for (Wanted one : parts) {
+      Read read = reads.next();
+      if (session.report(one, read)) {
+        if (topic == null || !topic.topic().equals(one.topic())) {
+          topic = new FetchableTopicResponse().setTopic(one.topic());
+          response.responses().add(topic);
+        }
+        topic.partitions().add(partition(request, read).setPartitionIndex(one.partition()));
       }
-      response.responses().add(answered);
     }
     return response;
+  }
+
+  private static PartitionData partition(FetchRequestData request, Read read) {
+    FlotillaException why = read.failure();
+    Errors error = why == null ? Errors.NONE : error(why);
+    boolean listsAborted =
+        why == null
+            ? request.isolationLevel() == READ_COMMITTED
+            : error != Errors.OFFSET_OUT_OF_RANGE;
+    return new PartitionData()
+        .setErrorCode(error.code())
+        .setHighWatermark(read.bounds().end())
+        .setLastStableOffset(read.bounds().stable())
+        .setLogStartOffset(read.bounds().start())
+        .setAbortedTransactions(listsAborted ? List.of() : null)
+        .setRecords(new RecordParts(read.records()));
   }
 
   /** Java's consumer throws at most other errors, even at a timeout. */

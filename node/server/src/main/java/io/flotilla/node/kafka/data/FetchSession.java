@@ -1,0 +1,146 @@
+package io.flotilla.node.kafka.data;
+
+import io.flotilla.kafka.wire.message.FetchRequestData;
+import io.flotilla.kafka.wire.protocol.Errors;
+import io.flotilla.node.broker.read.RecordReadApi.Read;
+import io.flotilla.node.broker.read.RecordReadApi.Wanted;
+import io.flotilla.node.budget.Holding;
+import io.flotilla.node.model.LogBounds;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The fetch session of one connection (KIP-227). Without it, each request and each response lists
+ * all partitions of the consumer, although few have changed. The session remembers them, so only
+ * changes are sent.
+ *
+ * <p>Its heap is charged like that of an idle stream, until the connection closes. If there is none
+ * to spare, the session ends, and the consumer sends full requests. Confined to the connection's
+ * current fetch.
+ */
+final class FetchSession {
+  /** The heap of a partition, without its topic's name. */
+  private static final int PARTITION_BYTES = 256;
+
+  /** A small request must not cause more work than a large one could. */
+  static final int PARTITIONS_MAX = 10_000;
+
+  /** Comparable, so that names with equal hash codes do not make the map slow. */
+  private record Key(String topic, int partition) implements Comparable<Key> {
+    @Override
+    public int compareTo(Key other) {
+      return partition == other.partition
+          ? topic.compareTo(other.topic)
+          : Integer.compare(partition, other.partition);
+    }
+  }
+
+  /**
+   * @param sent the bounds that the consumer knows; null if it knows none
+   */
+  private record Known(Wanted wanted, @Nullable LogBounds sent) {}
+
+  /** In the order in which they are read. */
+  private Map<Key, Known> partitions = new LinkedHashMap<>();
+
+  private final Holding heap;
+  private long bytes;
+
+  /** What is charged. A map does not shrink when partitions leave. */
+  private long bytesMax;
+
+  private int id;
+  private int nextEpoch;
+
+  FetchSession(Holding heap) {
+    this.heap = heap;
+  }
+
+  /** 0 if there is no session. */
+  int id() {
+    return id;
+  }
+
+  /** The partitions to read; none if there is no session. */
+  List<Wanted> wanted() {
+    return partitions.values().stream().map(Known::wanted).toList();
+  }
+
+  /** Begins, continues or ends the session, as the request says. After an error there is none. */
+  Errors update(FetchRequestData request, List<Wanted> listed) {
+    int epoch = request.sessionEpoch();
+    if (epoch <= 0) {
+      end();
+      id = epoch == 0 ? ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE) : 0;
+    } else if (id == 0 || id != request.sessionId()) {
+      end();
+      return Errors.FETCH_SESSION_ID_NOT_FOUND;
+    } else if (epoch != nextEpoch) {
+      end();
+      return Errors.INVALID_FETCH_SESSION_EPOCH;
+    }
+    nextEpoch = epoch == Integer.MAX_VALUE ? 1 : epoch + 1;
+    if (id != 0 && !add(listed)) {
+      end();
+      return epoch > 0 ? Errors.FETCH_SESSION_ID_NOT_FOUND : Errors.NONE;
+    }
+    request.forgottenTopicsData().forEach(this::forget);
+    return Errors.NONE;
+  }
+
+  /** Returns whether there is room for them. */
+  private boolean add(List<Wanted> listed) {
+    for (Wanted one : listed) {
+      Known before = partitions.get(key(one));
+      partitions.put(key(one), new Known(one, before == null ? null : before.sent));
+      bytes += before == null ? bytes(one.topic()) : 0;
+    }
+    bytesMax = Math.max(bytesMax, bytes);
+    return partitions.size() <= PARTITIONS_MAX && heap.tryResize(bytesMax);
+  }
+
+  private void forget(FetchRequestData.ForgottenTopic topic) {
+    for (int partition : topic.partitions()) {
+      if (partitions.remove(new Key(topic.topic(), partition)) != null) {
+        bytes -= bytes(topic.topic());
+      }
+    }
+  }
+
+  private static long bytes(String topic) {
+    return PARTITION_BYTES + 4L * topic.length();
+  }
+
+  private static Key key(Wanted one) {
+    return new Key(one.topic(), one.partition());
+  }
+
+  /**
+   * Records what was read, and returns whether the response must list it. A partition with records
+   * is read last from now on, so that it cannot fill every response.
+   */
+  boolean report(Wanted one, Read read) {
+    Known before = partitions.get(key(one));
+    if (before == null) {
+      return true;
+    }
+    if (!read.records().isEmpty()) {
+      partitions.remove(key(one));
+    } else if (read.failure() == null && read.bounds().equals(before.sent)) {
+      return false;
+    }
+    partitions.put(key(one), new Known(one, read.bounds()));
+    return true;
+  }
+
+  private void end() {
+    id = 0;
+    partitions = new LinkedHashMap<>();
+    bytes = 0;
+    bytesMax = 0;
+    var unused = heap.tryResize(0);
+  }
+}

@@ -13,6 +13,7 @@ import io.flotilla.client.ProducerStats;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -20,6 +21,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -43,7 +45,8 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * <p>Options as name=value:
  *
  * <ul>
- *   <li>mode: publish, lone, end-to-end or read
+ *   <li>mode: publish, lone, end-to-end or read; or topics, which spreads the events over that many
+ *       topics, and reads them in consumer groups
  *   <li>servers, topic, partitions, replication; pids of the brokers
  *   <li>fsync=true: each append to the topic is synced
  *   <li>evict: a command that evicts a folder from the page cache; folder: the brokers' folder
@@ -104,6 +107,16 @@ public final class KafkaLoad {
     return config;
   }
 
+  private boolean isSpread() {
+    return text("mode").equals("topics");
+  }
+
+  private List<String> topics() {
+    return isSpread()
+        ? IntStream.range(0, number("topics")).mapToObj(i -> text("topic") + "-" + i).toList()
+        : List.of(text("topic"));
+  }
+
   private void createTopic() throws Exception {
     try (Admin admin = Admin.create(client())) {
       short replication = (short) number("replication");
@@ -113,10 +126,12 @@ public final class KafkaLoad {
       if (Boolean.parseBoolean(text("fsync"))) {
         configs.put("flush.messages", "1");
       }
-      NewTopic topic =
-          new NewTopic(text("topic"), number("partitions"), replication).configs(configs);
+      List<NewTopic> topics =
+          topics().stream()
+              .map(name -> new NewTopic(name, number("partitions"), replication).configs(configs))
+              .toList();
       try {
-        admin.createTopics(List.of(topic)).all().get(1, TimeUnit.MINUTES);
+        admin.createTopics(topics).all().get(1, TimeUnit.MINUTES);
       } catch (ExecutionException e) {
         if (!(e.getCause() instanceof TopicExistsException)) {
           throw e;
@@ -127,7 +142,8 @@ public final class KafkaLoad {
 
   private void deleteTopic() throws Exception {
     try (Admin admin = Admin.create(client())) {
-      admin.deleteTopics(List.of(text("topic"))).all().get(1, TimeUnit.MINUTES);
+      admin.deleteTopics(topics()).all().get(1, TimeUnit.MINUTES);
+      TimeUnit.MILLISECONDS.sleep(20L * topics().size()); // The next load must not pay for this.
     }
   }
 
@@ -135,7 +151,7 @@ public final class KafkaLoad {
     return switch (text("mode")) {
       case "publish" -> publish(number("in-flight"));
       case "lone" -> publish(1);
-      case "end-to-end" -> endToEnd();
+      case "end-to-end", "topics" -> endToEnd();
       case "read" -> readBack();
       default -> throw new IllegalArgumentException(text("mode"));
     };
@@ -145,17 +161,20 @@ public final class KafkaLoad {
   private LoadGenerator load(int inFlight) {
     LoadGenerator.Plan plan =
         new LoadGenerator.Plan(text("topic"), number("clients"), inFlight, number("rate"));
-    return new LoadGenerator(this::producer, plan, this::event).start();
+    // The schedule begins with the generator, so the producers connect before it.
+    Iterator<Producer> producers =
+        IntStream.range(0, plan.producers()).mapToObj(this::producer).toList().iterator();
+    return new LoadGenerator(producers::next, plan, this::event).start();
   }
 
   /** The value starts with its scheduled time, if delivery latency is measured. */
   private Event event(long n, long due) {
-    if (!text("mode").equals("end-to-end")) {
+    if (!text("mode").equals("end-to-end") && !isSpread()) {
       return payloads.event(n);
     }
     byte[] value = payloads.event(n).value().clone();
     ByteBuffer.wrap(value).putLong(due);
-    return Event.of(value);
+    return isSpread() ? Event.of(payloads.event(n).key(), value) : Event.of(value);
   }
 
   private Map<String, ?> publish(int inFlight) {
@@ -175,27 +194,37 @@ public final class KafkaLoad {
   }
 
   private Map<String, ?> endToEnd() throws InterruptedException {
-    CountDownLatch reading = new CountDownLatch(1);
-    Thread reader = new Thread(() -> read(reading), "reader");
-    reader.start();
-    reading.await();
+    List<List<String>> groups =
+        number("clients") == 1 ? List.of(topics()) : topics().stream().map(List::of).toList();
+    CountDownLatch reading = new CountDownLatch(groups.size());
+    List<Thread> readers =
+        groups.stream().map(topics -> new Thread(() -> read(topics, reading), "reader")).toList();
+    readers.forEach(Thread::start);
+    if (!reading.await(2, TimeUnit.MINUTES)) {
+      stop = true;
+      throw new IllegalStateException("the consumers did not get their partitions");
+    }
     Map<String, ?> figures = publish(1);
     stop = true;
-    reader.join();
+    for (Thread reader : readers) {
+      reader.join();
+    }
     return figures;
   }
 
-  private void read(CountDownLatch ready) {
+  private void read(List<String> topics, CountDownLatch ready) {
     try (KafkaConsumer<byte[], byte[]> consumer =
         new KafkaConsumer<>(
             client("group.id", UUID.randomUUID().toString(), "auto.offset.reset", "latest"),
             new ByteArrayDeserializer(),
             new ByteArrayDeserializer())) {
-      consumer.subscribe(List.of(text("topic")));
+      consumer.subscribe(topics);
+      boolean assigned = false;
       while (!stop) {
         var records = consumer.poll(Duration.ofMillis(100));
         long now = System.nanoTime();
-        if (ready.getCount() > 0 && !consumer.assignment().isEmpty()) {
+        if (!assigned && consumer.assignment().size() == topics.size() * number("partitions")) {
+          assigned = true;
           consumer.assignment().forEach(consumer::position);
           ready.countDown();
         }
@@ -270,22 +299,30 @@ public final class KafkaLoad {
     }
   }
 
-  private Producer producer() {
+  /** A single producer writes to all topics. Each of several has one. */
+  private Producer producer(int index) {
     Map<String, Object> config = client("acks", "all");
     if (!text("compression").equals("default")) {
       config.put("linger.ms", number("linger"));
       config.put("batch.size", number("linger") > 0 ? number("batch") : 16_384);
       config.put("compression.type", text("compression"));
     }
-    return new Sender(
-        new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer()));
+    var kafka = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
+    List<String> all = topics();
+    List<String> topics = number("clients") == 1 ? all : List.of(all.get(index % all.size()));
+    if (isSpread()) {
+      topics.parallelStream().forEach(kafka::partitionsFor);
+    }
+    return new Sender(kafka, topics);
   }
 
   /** Adapts Kafka's producer to the load generator. */
-  private record Sender(KafkaProducer<byte[], byte[]> kafka) implements Producer {
+  private record Sender(KafkaProducer<byte[], byte[]> kafka, List<String> topics)
+      implements Producer {
 
     @Override
-    public CompletableFuture<Position> publish(String topic, Event event) {
+    public CompletableFuture<Position> publish(String prefix, Event event) {
+      String topic = topics.get(ThreadLocalRandom.current().nextInt(topics.size()));
       CompletableFuture<Position> response = new CompletableFuture<>();
       kafka.send(
           new ProducerRecord<>(topic, event.key(), event.value()),

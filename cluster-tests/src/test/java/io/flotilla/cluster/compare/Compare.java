@@ -1,11 +1,13 @@
 package io.flotilla.cluster.compare;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.Lists;
 import io.flotilla.cli.bench.Cost;
 import io.flotilla.cli.bench.Processes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -43,9 +45,6 @@ public final class Compare {
 
   private static final int SMOKE_CLIENTS_MAX = 10;
 
-  /** The Java systems compile other code for small requests than for large ones. */
-  private static final int PYTHON_WARM_SECONDS = 75;
-
   private final Path home = Path.of(System.getProperty("flotilla.home"));
   private final boolean smoke;
   private final boolean fsyncOnly;
@@ -53,6 +52,8 @@ public final class Compare {
   private final int rounds;
   private final int seconds;
   private final String before;
+  private final int warmSeconds;
+  private final Duration distance;
   private final Set<String> only;
 
   private Compare(List<String> words) {
@@ -62,6 +63,8 @@ public final class Compare {
     rounds = Integer.parseInt(option(words, "--rounds", smoke ? "1" : "3"));
     seconds = Integer.parseInt(option(words, "--seconds", "15"));
     before = option(words, "--before", "");
+    warmSeconds = Integer.parseInt(option(words, "--warm-up", "180"));
+    distance = Duration.ofMillis(Integer.parseInt(option(words, "--distance", "0")));
     only = new TreeSet<>(words);
   }
 
@@ -83,13 +86,16 @@ public final class Compare {
     if (!known.containsAll(compare.only)) {
       throw new IllegalArgumentException("loads are " + known + ", not " + compare.only);
     }
-    compare.run();
+    try (Hosts hosts = Hosts.apart(compare.distance)) {
+      compare.run(hosts);
+    }
   }
 
-  private void run() throws IOException, InterruptedException {
+  private void run(Hosts hosts) throws IOException, InterruptedException {
     Path data = Files.createTempDirectory("compare-");
-    FlotillaPeer flotilla = new FlotillaPeer("Flotilla", home, home, data.resolve("flotilla"));
-    KafkaPeer kafka = new KafkaPeer(29_092, home, data.resolve("kafka"));
+    KafkaPeer kafka = new KafkaPeer(29_092, hosts, home, data.resolve("kafka"));
+    FlotillaPeer flotilla =
+        new FlotillaPeer("Flotilla", home, home, data.resolve("flotilla"), kafka);
     if (kafkaTools) {
       new ToolsComparison(flotilla, kafka, seconds).run(rounds);
       delete(data);
@@ -99,29 +105,33 @@ public final class Compare {
     Peer etcd = new EtcdPeer(23_790, home, data.resolve("etcd"));
     List<Peer> clusters = new ArrayList<>(List.of(flotilla, kafka));
     if (!before.isEmpty()) {
-      clusters.add(1, new FlotillaPeer("before", home, Path.of(before), data.resolve("before")));
+      clusters.add(
+          1, new FlotillaPeer("before", home, Path.of(before), data.resolve("before"), kafka));
     }
     List<Peer> all = new ArrayList<>(clusters);
     all.addAll(List.of(withoutFsync, etcd));
     Results results = new Results(all.stream().map(Peer::name).toList());
     boolean finished = false;
     try {
-      for (Peer peer : clusters) {
+      for (Peer peer : Lists.reverse(clusters)) { // Kafka's clients need its folder.
         peer.start();
-        double gb = warm(peer, 0, YOUNG_GB, YOUNG_CHUNK_SECONDS);
-        measure(0, Workload.YOUNG, peer, results);
-        warm(peer, gb, WARM_GB, WARM_CHUNK_SECONDS);
-        warmForPython(peer, PYTHON_WARM_SECONDS);
+        if (loads().stream()
+            .anyMatch(load -> load.mode() != Workload.Mode.TOPICS && !load.isFromPython())) {
+          double gb = warm(peer, 0, YOUNG_GB, YOUNG_CHUNK_SECONDS);
+          measure(0, Workload.YOUNG, peer, results);
+          warm(peer, gb, WARM_GB, WARM_CHUNK_SECONDS);
+        }
+        warmForSmallRequests(peer.equals(kafka) ? withoutFsync : peer);
       }
       if (loads().contains(Workload.PYTHON_1)) {
         etcd.start();
-        warmForPython(etcd, 3);
+        warm(etcd, Workload.PYTHON_1, 3);
       }
       for (int round = 1; round <= rounds; round++) {
         for (Workload load : loads()) {
           List<Peer> peers = new ArrayList<>(all);
           if (fsyncOnly) {
-            peers.remove(load.isWithDefaults() ? kafka : withoutFsync);
+            peers.remove(load.comparesWithFsync() ? withoutFsync : kafka);
           }
           if (!load.equals(Workload.PYTHON_1)) {
             peers.remove(etcd);
@@ -182,12 +192,20 @@ public final class Compare {
     return gb;
   }
 
-  private void warmForPython(Peer peer, int warmSeconds) {
-    if (loads().stream().anyMatch(Workload::isFromPython)) {
-      Commands.signal("-CONT", peer.pids());
-      peer.run(Workload.PYTHON_1, 0, smoke ? 3 : warmSeconds);
-      Commands.signal("-STOP", peer.pids());
+  /** The Java systems compile other code for small requests than for large ones. */
+  private void warmForSmallRequests(Peer peer) {
+    if (loads().stream().anyMatch(load -> load.mode() == Workload.Mode.TOPICS)) {
+      warm(peer, Workload.TOPICS_30, warmSeconds);
     }
+    if (loads().stream().anyMatch(Workload::isFromPython)) {
+      warm(peer, Workload.PYTHON_1, warmSeconds / 2);
+    }
+  }
+
+  private void warm(Peer peer, Workload load, int forSeconds) {
+    Commands.signal("-CONT", peer.pids());
+    peer.run(load, 0, smoke ? 3 : forSeconds);
+    Commands.signal("-STOP", peer.pids());
   }
 
   private void measure(int round, Workload load, Peer peer, Results results) {

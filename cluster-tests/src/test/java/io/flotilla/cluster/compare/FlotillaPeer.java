@@ -1,22 +1,27 @@
 package io.flotilla.cluster.compare;
 
+import static org.awaitility.Awaitility.await;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.node.config.FreePorts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Three nodes, started by {@code flotilla up} as a user would. {@code flotilla bench} generates the
@@ -33,14 +38,17 @@ final class FlotillaPeer implements Peer {
   private final Path build;
   private final Path folder;
   private final List<Long> pids = new ArrayList<>();
-  private @Nullable Process up;
+  private final KafkaPeer kafka;
+  private final List<Process> processes = new ArrayList<>();
   private String servers = "";
-  private @Nullable BufferedReader output;
+  private String kafkaServers = "";
 
   /**
    * @param build the source tree or installation whose nodes run; the load is always that of home
+   * @param kafka has the hosts, and Kafka's clients
    */
-  FlotillaPeer(String name, Path home, Path build, Path folder) {
+  FlotillaPeer(String name, Path home, Path build, Path folder, KafkaPeer kafka) {
+    this.kafka = kafka;
     this.name = name;
     this.build = build;
     this.home = home;
@@ -55,6 +63,10 @@ final class FlotillaPeer implements Peer {
   @Override
   public void start() {
     try {
+      if (!kafka.hosts.equals(Hosts.LOCAL)) {
+        startApart(kafka.hosts);
+        return;
+      }
       ProcessBuilder builder =
           new ProcessBuilder(
                   build.resolve("flotilla").toString(),
@@ -66,12 +78,11 @@ final class FlotillaPeer implements Peer {
               .redirectError(ProcessBuilder.Redirect.INHERIT);
       builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
       Process started = builder.start();
-      up = started;
+      processes.add(started);
       BufferedReader lines =
           new BufferedReader(
               new InputStreamReader(started.getInputStream(), StandardCharsets.UTF_8));
-      output = lines;
-      while (servers.isEmpty()) {
+      while (kafkaServers.isEmpty()) {
         String line = lines.readLine();
         if (line == null) {
           throw new IllegalStateException("flotilla up ended; its last lines are above");
@@ -81,6 +92,8 @@ final class FlotillaPeer implements Peer {
           pids.add(Long.parseLong(node.group(1)));
         } else if (line.startsWith(READY)) {
           servers = line.substring(READY.length()).strip();
+        } else if (line.startsWith(KAFKA)) {
+          kafkaServers = line.substring(KAFKA.length()).strip();
         }
       }
     } catch (IOException e) {
@@ -88,14 +101,43 @@ final class FlotillaPeer implements Peer {
     }
   }
 
-  /** Call it once, after the start. The line comes after "ready". */
+  /** Starts each node by itself, with the heap that {@code flotilla up} gives it. */
+  private void startApart(Hosts hosts) throws IOException {
+    int grpc = FreePorts.take();
+    int raft = FreePorts.take();
+    int kafkaPort = FreePorts.take();
+    servers = Hosts.all(node -> hosts.address(node, grpc));
+    kafkaServers = Hosts.all(node -> hosts.address(node, kafkaPort));
+    Path config = Files.createDirectories(folder).resolve("node.yaml");
+    Files.writeString(
+        config,
+        "security.mode: none\nhttp.port: %d\nkafka.port: %d\n"
+            .formatted(FreePorts.take(), kafkaPort));
+    for (int node = 1; node <= Hosts.COUNT; node++) {
+      List<String> command = hosts.command(node);
+      command.addAll(
+          List.of(build.resolve("flotilla").toString(), "node", "--config", "" + config));
+      ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+      Map<String, String> settings = builder.environment();
+      settings.put("JAVA_HOME", System.getProperty("java.home"));
+      settings.put("FLOTILLA_JAVA_OPTS", "-Xmx512m");
+      settings.put("FLOTILLA_NODE_ID", "" + node);
+      settings.put("FLOTILLA_NODE_DIR", folder.resolve("node-" + node).toString());
+      settings.put(
+          "FLOTILLA_CLUSTER_NODES", Hosts.all(n -> n + "@" + hosts.address(n, grpc) + ":" + raft));
+      processes.add(builder.redirectOutput(folder.resolve(node + ".log").toFile()).start());
+    }
+    processes.forEach(process -> pids.add(process.pid()));
+    try (FlotillaClient client = FlotillaClient.connect(servers)) {
+      await()
+          .atMost(Duration.ofMinutes(2))
+          .ignoreExceptions()
+          .until(() -> client.admin().describeCluster(false).nodes().size() == Hosts.COUNT);
+    }
+  }
+
   String kafkaServers() {
-    return Objects.requireNonNull(output)
-        .lines()
-        .filter(line -> line.startsWith(KAFKA))
-        .findFirst()
-        .orElseThrow()
-        .substring(KAFKA.length());
+    return kafkaServers;
   }
 
   private String command() {
@@ -111,6 +153,9 @@ final class FlotillaPeer implements Peer {
   public JsonNode run(Workload load, int warmSeconds, int seconds) {
     if (load.isFromPython()) {
       return PythonLoad.run(home, "flotilla", servers, pids, load, warmSeconds, seconds);
+    }
+    if (load.mode() == Workload.Mode.TOPICS) {
+      return kafka.runLoad(this, kafkaServers, load, warmSeconds, seconds, false);
     }
     JsonNode measured =
         load.mode() == Workload.Mode.READ
@@ -180,10 +225,10 @@ final class FlotillaPeer implements Peer {
 
   @Override
   public void close() {
-    Process running = up;
-    if (running == null) {
-      return;
-    }
+    processes.forEach(FlotillaPeer::stop);
+  }
+
+  private static void stop(Process running) {
     running.destroy();
     try {
       if (!running.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {

@@ -13,7 +13,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /**
  * Three Apache Kafka brokers that are also controllers (KRaft), with the heap and the garbage
@@ -26,6 +25,7 @@ public final class KafkaPeer implements Peer {
   private static final long STOP_SECONDS = 30;
 
   private final int port;
+  final Hosts hosts;
   private final Path home;
   private final Path folder;
   private final List<Process> brokers = new ArrayList<>();
@@ -35,6 +35,11 @@ public final class KafkaPeer implements Peer {
    * @param home Flotilla's built source tree, with Kafka in cluster-tests/target/kafka
    */
   public KafkaPeer(int port, Path home, Path folder) {
+    this(port, Hosts.LOCAL, home, folder);
+  }
+
+  KafkaPeer(int port, Hosts hosts, Path home, Path folder) {
+    this.hosts = hosts;
     this.port = port;
     this.home = home;
     this.folder = folder;
@@ -75,20 +80,16 @@ public final class KafkaPeer implements Peer {
     };
   }
 
-  private int client(int broker) {
-    return port + broker - 1;
+  private String client(int broker) {
+    return hosts.address(broker, port + broker - 1);
   }
 
-  private int controller(int broker) {
-    return port + BROKERS + broker - 1;
-  }
-
-  private static String all(java.util.function.IntFunction<String> each) {
-    return IntStream.rangeClosed(1, BROKERS).mapToObj(each).collect(Collectors.joining(","));
+  private String controller(int broker) {
+    return hosts.address(broker, port + BROKERS + broker - 1);
   }
 
   public String servers() {
-    return all(broker -> "127.0.0.1:" + client(broker));
+    return Hosts.all(this::client);
   }
 
   @Override
@@ -111,7 +112,7 @@ public final class KafkaPeer implements Peer {
   }
 
   private Process start(int broker) throws IOException {
-    List<String> command = new ArrayList<>();
+    List<String> command = hosts.command(broker);
     command.add(Commands.java());
     command.addAll(List.of("-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20"));
     command.add("-XX:InitiatingHeapOccupancyPercent=35");
@@ -129,8 +130,8 @@ public final class KafkaPeer implements Peer {
     process.roles=broker,controller
     node.id=%d
     controller.quorum.voters=%s
-    listeners=PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d
-    advertised.listeners=PLAINTEXT://127.0.0.1:%d
+    listeners=PLAINTEXT://%s,CONTROLLER://%s
+    advertised.listeners=PLAINTEXT://%s
     controller.listener.names=CONTROLLER
     listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
     log.dirs=%s
@@ -144,7 +145,7 @@ public final class KafkaPeer implements Peer {
     """
         .formatted(
             broker,
-            all(n -> n + "@127.0.0.1:" + controller(n)),
+            Hosts.all(n -> n + "@" + controller(n)),
             client(broker),
             controller(broker),
             client(broker),
@@ -169,6 +170,14 @@ public final class KafkaPeer implements Peer {
     command.addAll(
         List.of("-XX:FreqInlineSize=50", "-XX:MaxInlineLevel=5", "-XX:InlineSmallCode=500"));
     command.add("-Dlog4j2.configurationFile=" + folder.resolve("log4j2.properties"));
+    if (List.of(arguments)
+        .contains(
+            "mode="
+                + Workload.Mode
+                    .TOPICS)) { // A light load never repays the optimizing compiler, which would
+      // take the nodes' CPU time.
+      command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
+    }
     command.addAll(List.of("-cp", classPath, main));
     command.addAll(List.of(arguments));
     return Commands.output(folder, command.toArray(String[]::new));
@@ -195,13 +204,20 @@ public final class KafkaPeer implements Peer {
       return PythonLoad.run(
           home, fsync ? "kafka-fsync" : "kafka", servers(), pids(), load, warmSeconds, seconds);
     }
+    return runLoad(this, servers(), load, warmSeconds, seconds, fsync);
+  }
+
+  /** Runs KafkaLoad against any peer that speaks Kafka's protocol. */
+  JsonNode runLoad(
+      Peer peer, String servers, Workload load, int warmSeconds, int seconds, boolean fsync) {
     String output =
         tool(
             classPathOfLoad(),
             "KafkaLoad",
             "mode=" + load.mode(),
             "in-flight=" + load.inFlight(),
-            "servers=" + servers(),
+            "servers=" + servers,
+            "topics=" + load.topics(),
             "topic=" + load.name() + (fsync ? "-fsync" : ""),
             "fsync=" + fsync,
             "evict=" + home.resolve(Workload.EVICT),
@@ -215,13 +231,13 @@ public final class KafkaPeer implements Peer {
             "random=" + load.isRandom(),
             "linger=" + load.lingerMs(),
             "batch=" + load.batchBytes(),
-            "keys=" + (load.skew() > 0 ? Workload.KEYS : 0),
+            "keys=" + load.keys(),
             "skew=" + load.skew(),
             "rate=" + load.rate(),
             "clients=" + load.clients(),
             "warm=" + warmSeconds,
             "duration=" + seconds,
-            "pids=" + pids().stream().map(String::valueOf).collect(Collectors.joining(",")));
+            "pids=" + peer.pids().stream().map(String::valueOf).collect(Collectors.joining(",")));
     String last = output.strip().substring(output.strip().lastIndexOf('\n') + 1);
     try {
       return new ObjectMapper().readTree(last);

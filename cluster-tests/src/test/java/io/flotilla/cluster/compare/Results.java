@@ -36,6 +36,13 @@ final class Results {
           new Figure("nodes' CPU", "µs/event", "/nodes/cpu_micros_per_event", false),
           new Figure("client's CPU", "µs/event", "/client/cpu_micros_per_event", false));
 
+  private static final List<Figure> OF_TOPICS =
+      List.of(
+          new Figure("p50", "ms", "/latency/p50_ms", false),
+          new Figure("p99", "ms", "/latency/p99_ms", false),
+          new Figure("p50 to the reader", "ms", "/delivery/p50_ms", false),
+          new Figure("nodes' CPU", "cores", "/nodes/cores", false));
+
   private static final Figure FROM_DISK =
       new Figure("first, from disk", "MB/s", "/from_disk/mb_per_second", true);
 
@@ -58,6 +65,9 @@ final class Results {
   private static List<Figure> figures(Workload load) {
     if (load.isFromPython()) {
       return OF_PYTHON;
+    }
+    if (load.mode() == Workload.Mode.TOPICS) {
+      return OF_TOPICS;
     }
     if (load.mode() == Workload.Mode.READ) {
       return Stream.concat(Stream.of(FROM_DISK), OF_PUBLISH.stream()).toList();

@@ -9,8 +9,8 @@ import java.util.Locale;
  * @param name the name of its topic
  * @param title its title in the report
  * @param mode publish (closed loop), lone (one event in flight per producer), end-to-end (open
- *     loop), read (previously published events, from the beginning); the modes of {@link
- *     PythonLoad}
+ *     loop), read (previously published events, from the beginning); topics (open loop with Kafka's
+ *     clients and their defaults, against both systems); the modes of {@link PythonLoad}
  * @param size bytes of a value; 0: real events, see {@link #REAL_EVENTS}
  * @param compression by its Kafka name; {@link #DEFAULTS}: each client uses its default
  *     compression, linger and batch size
@@ -20,6 +20,7 @@ import java.util.Locale;
  * @param batchBytes the target size of a batch, unless the defaults are measured
  * @param skew the percentage of events with the same key, while the others use a thousand keys; 0:
  *     no keys
+ * @param topics how many share the events
  */
 record Workload(
     String name,
@@ -31,12 +32,13 @@ record Workload(
     int clients,
     int partitions,
     int batchBytes,
-    int skew) {
-
+    int skew,
+    int topics) {
   enum Mode {
     PUBLISH,
     LONE,
     END_TO_END,
+    TOPICS,
     READ,
     PYTHON_PUBLISH,
     PYTHON_SUBSCRIBE,
@@ -85,6 +87,9 @@ record Workload(
   static final Workload PYTHON_1 =
       python("python-1", "Python, 64 single events in flight", Mode.PYTHON_PUBLISH, 64);
 
+  static final Workload TOPICS_30 =
+      topics("topics-30", "1,000 events/s over 30 topics", 30, 1_000, 1);
+
   /** A script that evicts a folder's files from the page cache. */
   static final String EVICT = "cluster-tests/bench/evict-page-cache";
 
@@ -118,6 +123,11 @@ record Workload(
           of("lone-publish", "one publish under way, to its acknowledgement", Mode.LONE, 0, 1),
           of(CROWD, "1,000 producers, one publish under way each", Mode.LONE, 0, 1_000),
           of("end-to-end", "1,000 events/s, from when due to delivery", Mode.END_TO_END, 1_000, 1),
+          topics("topics-1", "1,000 events/s to one topic", 1, 1_000, 1),
+          topics("topics-light", "100 events/s to one topic", 1, 100, 1),
+          TOPICS_30,
+          topics("topics-groups", "the same from 50 producers to 30 groups", 30, 1_000, 50),
+          topics("topics-300", "1,000 events/s over 300 topics", 300, 1_000, 1),
           of("read-1", "read back, one reader", Mode.READ, FILL_RATE, 1),
           of("read-3", "read back, 3 readers", Mode.READ, FILL_RATE, 3),
           PYTHON_1,
@@ -125,35 +135,61 @@ record Workload(
           python("python-subscribe", "Python, Subscribe", Mode.PYTHON_SUBSCRIBE, 1),
           python("python-consume", "Python, Consume", Mode.PYTHON_CONSUME, 1));
 
+  /** One consumer reads all topics. With several producers, each topic has its own group. */
+  private static Workload topics(String name, String title, int topics, int rate, int producers) {
+    return new Workload(
+        name,
+        title,
+        Mode.TOPICS,
+        1_000,
+        DEFAULTS,
+        rate,
+        producers,
+        PARTITIONS,
+        BATCH_BYTES,
+        0,
+        topics);
+  }
+
   /** Real events from one Python process. */
   private static Workload python(String name, String title, Mode mode, int inFlight) {
-    return new Workload(name, title, mode, 0, "none", 0, inFlight, PARTITIONS, BATCH_BYTES, 0);
+    return new Workload(name, title, mode, 0, "none", 0, inFlight, PARTITIONS, BATCH_BYTES, 0, 1);
   }
 
   /** Events of one producer. */
   private static Workload publish(String name, String title, int size, String compression) {
     return new Workload(
-        name, title, Mode.PUBLISH, size, compression, 0, 1, PARTITIONS, BATCH_BYTES, 0);
+        name, title, Mode.PUBLISH, size, compression, 0, 1, PARTITIONS, BATCH_BYTES, 0, 1);
   }
 
   /** 1,000-byte events without compression. */
   private static Workload publish(
       String name, String title, int producers, int partitions, int batchBytes, int skew) {
     return new Workload(
-        name, title, Mode.PUBLISH, 1_000, "none", 0, producers, partitions, batchBytes, skew);
+        name, title, Mode.PUBLISH, 1_000, "none", 0, producers, partitions, batchBytes, skew, 1);
   }
 
   /** The same in another mode. */
   private static Workload of(String name, String title, Mode mode, int rate, int clients) {
     return new Workload(
-        name, title, mode, 1_000, "none", rate, clients, PARTITIONS, BATCH_BYTES, 0);
+        name, title, mode, 1_000, "none", rate, clients, PARTITIONS, BATCH_BYTES, 0, 1);
   }
 
   /** The same with at most so many clients. */
   Workload atMost(int most) {
     int fewer = Math.min(clients, most);
     return new Workload(
-        name, title, mode, size, compression, rate, fewer, partitions, batchBytes, skew);
+        name,
+        title,
+        mode,
+        size,
+        compression,
+        rate,
+        fewer,
+        partitions,
+        batchBytes,
+        skew,
+        Math.min(topics, most));
   }
 
   boolean isFromPython() {
@@ -166,7 +202,7 @@ record Workload(
 
   /** Whether the values are random bytes, which cannot be compressed. */
   boolean isRandom() {
-    return name.equals(RANDOM);
+    return name.equals(RANDOM) || mode == Mode.TOPICS;
   }
 
   /** The compression.type of Kafka's topic. Flotilla's topics always have their default. */
@@ -184,6 +220,16 @@ record Workload(
       return 1;
     }
     return clients > 1 ? IN_FLIGHT_OF_MANY : IN_FLIGHT_MAX;
+  }
+
+  /** The number of distinct keys; 0: no keys. */
+  int keys() {
+    return skew > 0 || mode == Mode.TOPICS ? KEYS : 0;
+  }
+
+  /** Whether Kafka syncs if it is measured only once. It does unless defaults are compared. */
+  boolean comparesWithFsync() {
+    return !isWithDefaults() || clients > 1;
   }
 
   int lingerMs() {

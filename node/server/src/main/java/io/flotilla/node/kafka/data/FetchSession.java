@@ -87,7 +87,9 @@ final class FetchSession {
       end();
       return epoch > 0 ? Errors.FETCH_SESSION_ID_NOT_FOUND : Errors.NONE;
     }
-    request.forgottenTopicsData().forEach(this::forget);
+    if (epoch > 0) {
+      request.forgottenTopicsData().forEach(this::forget);
+    }
     return Errors.NONE;
   }
 

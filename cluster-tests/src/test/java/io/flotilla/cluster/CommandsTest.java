@@ -214,12 +214,15 @@ class CommandsTest {
     assertThat(group.get("lag_events").asLong()).isBetween(EVENTS - 100L, EVENTS - 1L);
     assertThat(group.get("lag_ms").asLong()).isPositive();
 
+    // The console samples now and then, so it may still show the group as it was when it joined.
+    long lag = group.get("lag_events").asLong();
     Await.until(
-        "the console has the group", SOON, () -> overview().at("/worst/0/lagMs").isNumber());
+        "the console shows the same lag",
+        SOON,
+        () -> overview().at("/worst/0/lagEvents").asLong() == lag);
     JsonNode overview = overview();
     assertThat(overview.at("/worst/0/name").asText()).isEqualTo("slow");
-    assertThat(overview.at("/worst/0/lagEvents").asLong())
-        .isEqualTo(group.get("lag_events").asLong());
+    assertThat(overview.at("/worst/0/lagMs").isNumber()).isTrue();
     Map<String, Long> events = new HashMap<>();
     for (JsonNode topic : samples.get(1).get("topics")) {
       events.put(topic.get("topic").asText(), topic.get("events").asLong());

@@ -99,7 +99,7 @@ public final class Budget implements AutoCloseable {
     this.root = new Share("", Share.Kind.UNLIMITED, null, new CpuAllowance(sweptNanos));
     Share self = new Share("this node", Share.Kind.UNLIMITED, root, new CpuAllowance(sweptNanos));
     this.evictions = meters.counter(EVICTED);
-    this.ledger = new Ledger(root, limits.bytes, limits.connections, this::evicted);
+    this.ledger = new Ledger(root, limits.bytes, limits.connections, time, this::evicted);
     this.scheduler = new Scheduler(root, self, limits.threads, limits.processors, time);
     this.own = new Account(self, ledger, scheduler);
     for (Pool pool : EnumSet.complementOf(EnumSet.of(Pool.NEW_CONNECTIONS))) {

@@ -1,9 +1,11 @@
 package io.flotilla.node.budget;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.flotilla.node.model.Time;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
@@ -12,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Counts what each share holds. Anybody may use what is free. When a pool is full, the caller that
  * holds the most loses its largest connection. A caller that asks for more is rejected instead,
- * unless another holds over twice as much.
+ * unless another holds over twice as much. A caller's large request spares its own connections
+ * while they are moderately busy: their requests end soon, and would only be sent again.
  *
  * <p>Connections from other nodes carry the calls of many clients. One is closed only if a pool is
  * over its limit, and they hold nearly all of it. Thread-safe; its monitor also guards the
@@ -27,6 +30,10 @@ final class Ledger {
   /** Callers without a login share this part of the memory: one eighth. */
   private static final int ANONYMOUS_DIVISOR = 8;
 
+  /** A connection that has begun or ended no large request for this long counts as stalled. */
+  private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private final Time time;
   private final Share root;
   private final long bytesMax;
   private final int connectionsMax;
@@ -40,7 +47,9 @@ final class Ledger {
   /**
    * @param evicted called under the monitor for each leaf that was closed to make room
    */
-  Ledger(Share root, long bytesMax, int connectionsMax, BiConsumer<Share, Pool> evicted) {
+  Ledger(
+      Share root, long bytesMax, int connectionsMax, Time time, BiConsumer<Share, Pool> evicted) {
+    this.time = time;
     this.root = root;
     this.bytesMax = bytesMax;
     this.bufferBytesMax = () -> bytesMax;
@@ -103,10 +112,20 @@ final class Ledger {
         return true;
       }
       Share larger = muchLarger(full, leaf, pool, amount);
-      fits = larger != null && (own || !larger.caller.equals(leaf.caller)) && evict(larger, pool);
+      fits =
+          larger != null
+              && (!larger.caller.equals(leaf.caller)
+                  || (own && !(large && isModeratelyBusy(larger))))
+              && evict(larger, pool);
     }
     rejections[pool.ordinal()]++;
     return false;
+  }
+
+  private boolean isModeratelyBusy(Share connection) {
+    return connection.largeChangeNanos != null
+        && time.nanos() - connection.largeChangeNanos < STALLED_NANOS
+        && held(connection, Pool.HEAP) <= bytesMax / 2;
   }
 
   /**
@@ -218,7 +237,10 @@ final class Ledger {
     }
   }
 
-  private static void count(Share leaf, Pool pool, long amount) {
+  private void count(Share leaf, Pool pool, long amount) {
+    if (pool == Pool.HEAP && Math.abs(amount) > SMALL_BYTES_MAX) {
+      leaf.largeChangeNanos = time.nanos();
+    }
     int i = pool.ordinal();
     long child = 0;
     for (Share each = leaf; each != null; each = each.parent) {

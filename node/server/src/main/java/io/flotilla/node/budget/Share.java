@@ -55,6 +55,9 @@ final class Share {
   /** Heap that calls of this caller still hold although their connections are closed. */
   long orphanedBytes;
 
+  /** When this leaf last took or released the heap for a large request; null if it never did. */
+  @Nullable Long largeChangeNanos;
+
   // Guarded by the Scheduler.
   final Deque<Runnable> tasks = new ArrayDeque<>(2);
   final NavigableSet<Share> waiting =

@@ -312,4 +312,19 @@ class BudgetSharesTest {
   private Account stranger(String address) {
     return budget.anonymous("grpc", address, () -> disconnected.add(address));
   }
+
+  @Test
+  void aLargeRequestSparesABusyConnectionOfItsCallerButNotAStalledOne() {
+    for (int i = 0; i < 3; i++) {
+      user("anna").hold(Pool.HEAP).add(20 * MIB);
+    }
+    Holding request = user("anna").hold(Pool.HEAP);
+
+    assertThat(request.tryAdd(MIB)).isFalse();
+    assertThat(disconnected).isEmpty();
+
+    now.addAndGet(10 * SECOND);
+    assertThat(request.tryAdd(MIB)).isTrue();
+    assertThat(disconnected).containsExactly("anna");
+  }
 }

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -53,24 +54,18 @@ class ExplainTest {
     cluster.createTopic("orders", 1);
     cluster.awaitReady();
     cluster.awaitCaughtUp();
-    Script.Result well = flotilla("doctor", "--partition", "orders-0");
-    assertThat(well.exitCode()).as(well.output()).isZero();
-    assertThat(well.output())
-        .contains("orders-0 can be written to: node ", "all 3 replicas answer");
-    assertThat(flotilla("cluster", "health").exitCode()).isZero();
+    awaitDiagnosis(0, "orders-0 can be written to: node ", "all 3 replicas answer");
+    assertThat(flotilla("cluster", "health", "--wait").exitCode()).isZero();
 
     cluster.kill(2);
     cluster.kill(3);
-    Await.until(
-        "the one that is left does not lead any more",
-        SOON,
-        () -> flotilla("doctor", "--partition", "orders-0").output().contains("has no leader"));
-    Script.Result ill = flotilla("doctor", "--partition", "orders-0");
-    assertThat(ill.exitCode()).as(ill.output()).isEqualTo(1);
-    assertThat(ill.output())
-        .contains(
-            "orders-0 cannot be written to: 1 of its 3 replicas answers, but a leader needs 2")
-        .contains("node 2 at ", "node 3 at ", "start it on the same folder");
+    awaitDiagnosis(
+        1,
+        "orders-0 cannot be written to: 1 of its 3 replicas answers, but a leader needs 2",
+        "has no leader",
+        "node 2 at ",
+        "node 3 at ",
+        "start it on the same folder");
     JsonNode json =
         new ObjectMapper()
             .readTree(flotilla("doctor", "--partition", "orders-0", "-o", "json").output());
@@ -100,10 +95,23 @@ class ExplainTest {
 
     cluster.start(2);
     cluster.start(3);
+    cluster.awaitReady();
     Script.Result again = flotilla("cluster", "health", "--wait", "--timeout", "50s");
     assertThat(again.exitCode()).as(again.output()).isZero();
     assertThat(again.output()).contains("healthy: all 3 nodes answer");
-    assertThat(flotilla("doctor", "--partition", "orders-0").exitCode()).isZero();
+    awaitDiagnosis(0, "orders-0 can be written to");
+  }
+
+  /** Leadership moves to the preferred node, and a node notices each dead peer in its own time. */
+  private static void awaitDiagnosis(int exitCode, String... phrases) {
+    Await.until(
+        "the doctor says " + List.of(phrases),
+        SOON,
+        () -> {
+          Script.Result result = flotilla("doctor", "--partition", "orders-0");
+          return result.exitCode() == exitCode
+              && Stream.of(phrases).allMatch(result.output()::contains);
+        });
   }
 
   @Test

@@ -60,12 +60,19 @@ final class Campaign {
    *
    * @param events acknowledged before the faults, and again after them
    * @param tick between two writes to the tiered topic, and between two scheduled events
+   * @param slowdown multiplies the clients' pauses in a scenario that runs by time
    */
-  private record Demands(int faultsMin, int events, Duration tick) {
-    static final Demands USUAL = new Demands(1, 500, Duration.ofMillis(250));
+  private record Demands(int faultsMin, int events, Duration tick, int slowdown) {
+    static final Demands USUAL = new Demands(1, 500, Duration.ofMillis(250), 1);
+
+    /**
+     * With the backup and the workers, the usual load saturates two processors. A restarted node
+     * then needs a minute to catch up, which leaves time for only one fault in a scenario.
+     */
+    static final Demands SMALL_MACHINE = new Demands(1, 150, Duration.ofMillis(750), 3);
 
     /** Most runs have no fault, and the soak test's own load needs the processors. */
-    static final Demands SOAK = new Demands(0, 100, Duration.ofSeconds(1));
+    static final Demands SOAK = new Demands(0, 100, Duration.ofSeconds(1), 1);
   }
 
   private final TestCluster cluster;
@@ -115,7 +122,9 @@ final class Campaign {
         bucket == null ? null : new CampaignBackup(cluster, bucket),
         cluster,
         reports,
-        Demands.USUAL);
+        bucket != null && Runtime.getRuntime().availableProcessors() < 4
+            ? Demands.SMALL_MACHINE
+            : Demands.USUAL);
   }
 
   /** For the soak test. */
@@ -141,7 +150,7 @@ final class Campaign {
     return run(
         scenario.name(),
         seed,
-        cluster.size() > 3 ? LONG_PAUSE_MS : PAUSE_MS,
+        demands.slowdown() * (cluster.size() > 3 ? LONG_PAUSE_MS : PAUSE_MS),
         true,
         stage -> {
           long end = System.nanoTime() + lasts.toNanos();

@@ -246,13 +246,15 @@ final class Placement {
     }
     List<Carrier> fit = shared.stream().filter(one -> fits(one, replicas)).toList();
     Set<NodeLoad> leading = chosen.stream().map(Carrier::leader).collect(Collectors.toSet());
+    // Where heavy groups cannot be replaced, the last light ones must not get all new topics.
+    boolean enoughLight = hasEnoughLight(replicas, fit);
     Optional<Carrier> lightest =
         fit.stream()
             .filter(one -> !chosen.contains(one))
             .min(
                 Comparator.<Carrier, Boolean>comparing(one -> one.partitions > 0)
                     .thenComparing(one -> leading.contains(one.leader()))
-                    .thenComparing(one -> one.heavy)
+                    .thenComparing(one -> enoughLight && one.heavy)
                     .thenComparingInt(one -> one.partitions)
                     .thenComparingInt(one -> one.leader().leaders));
     if (lightest.isPresent() && lightest.get().partitions == 0) {
@@ -261,7 +263,7 @@ final class Placement {
     // Each node should lead a group with this replica count, however many others exist.
     boolean few = fit.size() < groupsFor(Integer.MAX_VALUE);
     boolean mayOpen =
-        (few || hasSlots(replicas, fit))
+        (few || (!enoughLight && hasSlots(replicas)))
             && nodes(replicas).stream().allMatch(node -> node.groups < limits.groupsMax());
     return mayOpen || (lightest.isEmpty() && chosen.isEmpty())
         ? open(replicas, false)
@@ -272,13 +274,18 @@ final class Placement {
    * Whether responsive nodes are within the average group limit. So a node that was down gets new
    * groups even if others are full.
    */
-  private boolean hasSlots(int replicas, List<Carrier> fit) {
+  private boolean hasSlots(int replicas) {
     List<NodeLoad> alive = loads.values().stream().filter(load -> responds(load)).toList();
     int held = alive.stream().mapToInt(load -> load.groups).sum();
-    long light = fit.stream().filter(one -> !one.heavy).count();
+
     long most = Math.max(limits.groupsPerNode(), PartitionConfig.GROUPS_PER_BUSY_NODE);
-    return (light + 1) * replicas <= (long) alive.size() * limits.groupsPerNode()
-        && held + replicas <= alive.size() * most;
+    return held + replicas <= alive.size() * most;
+  }
+
+  private boolean hasEnoughLight(int replicas, List<Carrier> fit) {
+    long alive = loads.values().stream().filter(load -> responds(load)).count();
+    long light = fit.stream().filter(one -> !one.heavy).count();
+    return (light + 1) * replicas > alive * limits.groupsPerNode();
   }
 
   private boolean fits(Carrier carrier, int replicas) {

@@ -143,6 +143,20 @@ class PlacementTest {
   }
 
   @Test
+  void theLastLightGroupDoesNotGetAllNewTopics() {
+    MetadataImage image = carrying(IntStream.range(0, 32).map(i -> 1).toArray());
+    Placement placement =
+        new Placement(image, nodes("", "", ""), List.of(), limits(1, PER_NODE, 50))
+            .with(
+                Maps.asMap(
+                    image.groups().keySet(),
+                    group ->
+                        new RaftGroupTraffic.Use(group == 1000 ? 0 : Placement.LARGE_BYTES, 0)));
+    assertThat(IntStream.range(0, 32).mapToObj(i -> joined(placement, topic(1, 3))))
+        .doesNotHaveDuplicates();
+  }
+
+  @Test
   void topicsGetTheirOwnGroupsWhileThereIsRoomAndThenShare() {
     Placement placement = over("", "", "");
     for (int i = 0; i < PER_NODE; i++) {

@@ -138,6 +138,11 @@ class KafkaFetchSessionTest {
     assertEnded(many);
   }
 
+  @Test
+  void aNameThatIsTooLongForATopicEndsTheSession() throws IOException {
+    assertEnded(fetch("x".repeat(250), 0));
+  }
+
   private void assertEnded(FetchRequestData request) throws IOException {
     assertThat(send(request).errorCode()).isEqualTo(Errors.FETCH_SESSION_ID_NOT_FOUND.code());
   }

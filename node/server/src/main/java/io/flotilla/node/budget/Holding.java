@@ -80,7 +80,7 @@ public final class Holding implements AutoCloseable {
   public boolean tryResize(long total) {
     synchronized (ledger) {
       long more = total - amount;
-      if ((more > 0 && !ledger.isMostlyFree(pool, more))
+      if ((more > 0 && !ledger.isMostlyFree(leaf, pool, more))
           || (part != null && !part.tryResize(total))) {
         return false;
       }

@@ -86,9 +86,13 @@ final class Ledger {
     return share.held[pool.ordinal()];
   }
 
-  /** Whether three quarters of the pool would be free with this much more. */
-  synchronized boolean isMostlyFree(Pool pool, long more) {
-    return held(root, pool) + more <= limit(pool) / 4;
+  /**
+   * Whether three quarters of the pool would be free with this much more. A user's own part counts
+   * twice, so that some is left for others.
+   */
+  synchronized boolean isMostlyFree(Share leaf, Pool pool, long more) {
+    long own = leaf.kind == Share.Kind.UNLIMITED ? 0 : held(leaf.caller, pool) + more;
+    return held(root, pool) + more + own <= limit(pool) / 4;
   }
 
   synchronized long rejections(Pool pool) {

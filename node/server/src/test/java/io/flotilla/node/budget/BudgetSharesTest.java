@@ -69,8 +69,9 @@ class BudgetSharesTest {
   void aCacheGrowsOnlyIntoSpareMemoryAndDisconnectsNobody() {
     Holding cache = user("anna").hold(Pool.HEAP);
     cache.limitBy(Pool.STREAMS);
-    assertThat(cache.tryResize(16 * MIB)).isFalse();
-    assertThat(cache.tryResize(15 * MIB)).isTrue();
+    assertThat(cache.tryResize(8 * MIB)).isFalse();
+    assertThat(cache.tryResize(7 * MIB)).isTrue();
+    assertThat(user("carl").hold(Pool.STREAMS).tryResize(4 * MIB)).isTrue();
     user("ben").hold(Pool.HEAP).add(60 * MIB);
     assertThat(cache.tryResize(MIB)).isTrue();
     assertThat(cache.tryResize(2 * MIB)).isFalse();

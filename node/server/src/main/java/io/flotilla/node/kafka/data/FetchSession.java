@@ -6,6 +6,7 @@ import io.flotilla.node.broker.read.RecordReadApi.Read;
 import io.flotilla.node.broker.read.RecordReadApi.Wanted;
 import io.flotilla.node.budget.Holding;
 import io.flotilla.node.model.LogBounds;
+import io.flotilla.node.model.TopicName;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -96,6 +97,9 @@ final class FetchSession {
   /** Returns whether there is room for them. */
   private boolean add(List<Wanted> listed) {
     for (Wanted one : listed) {
+      if (one.topic().length() > TopicName.CHARS_MAX) { // Each response would repeat it.
+        return false;
+      }
       Known before = partitions.get(key(one));
       partitions.put(key(one), new Known(one, before == null ? null : before.sent));
       bytes += before == null ? bytes(one.topic()) : 0;

@@ -29,6 +29,18 @@ class CheckerTest {
   }
 
   @Test
+  void writeThatWasAcknowledgedWithoutAnOffsetMustBeSomewhere() {
+    history.invoke(1, 0, "a").acknowledged(0, -1);
+    everyReplicaHolds(log);
+    assertFound(Invariant.ACKNOWLEDGED_IS_KEPT);
+
+    log.add(new Seen(0, 0, "a"));
+    everyReplicaHolds(log);
+    everythingIsRead();
+    assertThat(Checker.check(history)).isEmpty();
+  }
+
+  @Test
   void lostWriteIsFound() {
     acknowledged("a");
     acknowledged("b");

@@ -83,7 +83,33 @@ public final class History {
   }
 
   public List<Write> writes() {
-    return invocations.stream().map(Invocation::toWrite).toList();
+    return invocations.stream().map(Invocation::toWrite).map(this::withOffset).toList();
+  }
+
+  /**
+   * Kafka's producer reports success without an offset if its retry arrives after five later
+   * batches. Such a write is checked at the offset where a replica has it.
+   */
+  private Write withOffset(Write write) {
+    if (write.outcome() != Outcome.OK || write.offset() >= 0) {
+      return write;
+    }
+    long offset =
+        replicas.values().stream()
+            .flatMap(List::stream)
+            .filter(seen -> seen.value().equals(write.value()))
+            .mapToLong(Seen::offset)
+            .findFirst()
+            .orElse(-1);
+    return new Write(
+        write.writer(),
+        write.sequence(),
+        write.value(),
+        write.invokedNanos(),
+        write.completedNanos(),
+        Outcome.OK,
+        write.partition(),
+        offset);
   }
 
   /** What each reader has received so far. One that could not be stopped may add more. */

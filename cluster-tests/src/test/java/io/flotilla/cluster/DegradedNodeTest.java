@@ -184,6 +184,34 @@ class DegradedNodeTest {
 
   @Test
   @Tag("campaign")
+  void pipelinedEntriesOnTheirWayToAFarFollowerDoNotKeepALeadershipFromReturning() {
+    List<Integer> nodes =
+        cluster.onNetwork().start().createTopic(TOPIC, 1).getPartitions(0).getReplicasList();
+    int preferred = nodes.get(0);
+    cluster.killAll();
+    cluster.network().degrade(preferred, Link.PERFECT.delayedBy(Duration.ofMillis(30)));
+    cluster.network().degrade(nodes.get(2), Link.PERFECT.delayedBy(Duration.ofMillis(200)));
+    cluster.start(preferred);
+    cluster.start(nodes.get(1));
+    cluster.awaitLeader(TOPIC, 0);
+    flotilla(preferred, "node", "mark", "" + preferred, "degraded");
+    Await.until("the near node leads", SOON, () -> cluster.leaderOf(TOPIC, 0) == nodes.get(1));
+    cluster.start(nodes.get(2));
+    cluster.awaitReady();
+    try (Workload workload =
+        Workload.startDense(cluster.servers(), TOPIC, 1, Seeds.next("DegradedNodeTest"))) {
+      workload.awaitAcknowledged(10 * RATE, SOON);
+
+      flotilla(preferred, "node", "mark", "" + preferred, "auto");
+
+      Await.until("the leadership returns", SOON, () -> cluster.leaderOf(TOPIC, 0) == preferred);
+      workload.awaitAcknowledged(RATE, SOON);
+      Verdict.sound(cluster, workload);
+    }
+  }
+
+  @Test
+  @Tag("campaign")
   void aReplicaThatCatchesUpNeverTellsItsOwnEndAndKeepsItsLeader() {
     List<Integer> nodes =
         cluster.onNetwork().start().createTopic(QUIET, 1).getPartitions(0).getReplicasList();

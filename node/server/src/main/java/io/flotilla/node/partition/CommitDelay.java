@@ -3,6 +3,7 @@ package io.flotilla.node.partition;
 import com.google.common.primitives.Longs;
 import com.sun.management.OperatingSystemMXBean;
 import io.flotilla.node.model.Time;
+import io.flotilla.node.raft.group.NodeConditions;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.WorkCommand;
 import java.lang.management.ManagementFactory;
@@ -110,9 +111,7 @@ final class CommitDelay {
   /** When a command that arrives now is to be proposed, by {@link Time#nanos}. */
   synchronized long nextTick() {
     long now = time.nanos();
-    if (now - periodEndNanos >= 0) {
-      endPeriod(now);
-    }
+    endPeriodIfDue(now);
     if (intervalNanos == 0) {
       return now;
     }
@@ -124,14 +123,21 @@ final class CommitDelay {
 
   /** How long after one small entry the next may follow; 0 if it must wait for that one's end. */
   synchronized long pipeliningGapNanos() {
+    endPeriodIfDue(time.nanos()); // Under a backlog, nobody asks for a tick.
     return gapNanos;
   }
 
   /** Under full load, ticks leave as much time between entries as an entry takes on the nodes. */
-  private void endPeriod(long now) {
+  private void endPeriodIfDue(long now) {
+    if (now - periodEndNanos < 0) {
+      return;
+    }
     long average = entryNanos / Math.max(1, entries);
     long network = TimeUnit.MILLISECONDS.toNanos(roundTripMs.getAsLong());
-    boolean distant = entries > 0 && network >= 2 * GAP_NANOS_MIN && average < 2 * network;
+    boolean distant =
+        entries > 0
+            && network >= TimeUnit.MILLISECONDS.toNanos(NodeConditions.DISTANT_MS)
+            && average < 2 * network;
     gapNanos =
         distant ? Longs.constrainToRange(average / PIPELINED_MAX, GAP_NANOS_MIN, NANOS_MAX) : 0;
     long inFlight = commandNanos / (now - periodEndNanos + PERIOD_NANOS); // Little's law

@@ -178,7 +178,7 @@ public final class LeaderBalancer implements AutoCloseable {
         .anyMatch(
             one ->
                 one.heardMs() < REPLAY_SILENCE_MS_MAX
-                    && one.behindEntries() > Replica.BEHIND_ENTRIES_MAX);
+                    && one.behindEntries() > replica.behindEntriesMax());
   }
 
   /**

@@ -49,7 +49,11 @@ public final class Replica {
   /** A node that has just started applies so many small entries in under a second. */
   private static final int UNAPPLIED_ENTRIES_MAX = 512;
 
-  public static final long BEHIND_ENTRIES_MAX = 16;
+  private static final long BEHIND_ENTRIES_MAX = 16;
+
+  /** Pipelined entries of half a second. They may be on their way to the farther follower. */
+  private static final long DISTANT_BEHIND_ENTRIES_MAX = 64;
+
   private static final int SILENT_TIMEOUTS_MAX = 4;
 
   private final RaftServer server;
@@ -59,6 +63,7 @@ public final class Replica {
   private final RaftConfig config;
   private final LeadershipTransfer transfer;
   private final ReplicaHealth health;
+  private final NodeConditions nodes;
   private volatile boolean quarantined;
 
   Replica(
@@ -67,6 +72,7 @@ public final class Replica {
       ClientId clientId,
       RaftConfig config,
       NodeConditions nodes) {
+    this.nodes = nodes;
     this.server = server;
     this.id = id;
     this.group = RaftGroupIds.fromRatis(id);
@@ -301,7 +307,7 @@ public final class Replica {
   /** On the leader: whether the peer responds and is nearly in sync, so it could lead soon. */
   public boolean isCaughtUp(String follower) {
     // A new leader sees a dead peer as recently active. But that peer has acknowledged no entry.
-    long behindMax = Math.min(BEHIND_ENTRIES_MAX, lastApplied());
+    long behindMax = Math.min(behindEntriesMax(), lastApplied());
     return isCaughtUp(follower, config.heardWithin().toMillis(), behindMax);
   }
 
@@ -309,7 +315,14 @@ public final class Replica {
   public boolean hasLaggingFollower() {
     long heardMs = config.heardWithin().toMillis();
     return followers().stream()
-        .anyMatch(one -> one.heardMs() <= heardMs && one.behindEntries() > BEHIND_ENTRIES_MAX);
+        .anyMatch(one -> one.heardMs() <= heardMs && one.behindEntries() > behindEntriesMax());
+  }
+
+  /** How many entries a follower may lack, and still be nearly in sync. */
+  public long behindEntriesMax() {
+    return nodes.roundTripMs() < NodeConditions.DISTANT_MS
+        ? BEHIND_ENTRIES_MAX
+        : DISTANT_BEHIND_ENTRIES_MAX;
   }
 
   /**

@@ -231,6 +231,14 @@ class GroupCommitterTest {
   }
 
   @Test
+  void pipeliningBeginsEvenIfTheQueueIsNeverEmpty() {
+    roundTripMs = 60;
+    delay.applied(0, Duration.ofMillis(64).toNanos());
+    time.pass(Duration.ofNanos(CommitDelay.PERIOD_NANOS));
+    assertThat(delay.pipeliningGapNanos()).isPositive();
+  }
+
+  @Test
   void theBatchesOfOneRequestShareAnEntry() {
     try (Budget budget = new Budget(new Budget.Limits(1 << 20, 4, 1, 2), meters, time)) {
       budget

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 /** How fit this node and the others are to lead, by their reports. Thread-safe; never blocks. */
 public final class NodeConditions {
 
+  /** From this round trip on, nodes count as distant, and small entries may be pipelined. */
+  public static final long DISTANT_MS = 16;
+
   private static final NodeHealth SILENT =
       NodeHealth.newBuilder().setCondition(Condition.CONDITION_SILENT).build();
 

@@ -180,11 +180,7 @@ public final class HealthMonitor implements AutoCloseable {
     probes.forEach(LinkProbe::poll);
     router
         .conditions()
-        .roundTripMs(
-            probes.stream()
-                .flatMap(one -> one.roundTripMs().stream())
-                .min(Long::compare)
-                .orElse(0L));
+        .roundTripsMs(probes.stream().flatMap(one -> one.roundTripMs().stream()).toList());
     boolean suspect = probes.stream().anyMatch(LinkProbe::isSuspect);
     Map<Integer, Samples> lateMs = new HashMap<>();
     for (int i = 0; i < probes.size(); i++) {

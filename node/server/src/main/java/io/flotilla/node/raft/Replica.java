@@ -51,7 +51,7 @@ public final class Replica {
 
   private static final long BEHIND_ENTRIES_MAX = 16;
 
-  /** Pipelined entries of half a second. They may be on their way to the farther follower. */
+  /** What a busy group commits in half a second. It may be on its way to a distant follower. */
   private static final long DISTANT_BEHIND_ENTRIES_MAX = 64;
 
   private static final int SILENT_TIMEOUTS_MAX = 4;
@@ -320,9 +320,7 @@ public final class Replica {
 
   /** How many entries a follower may lack, and still be nearly in sync. */
   public long behindEntriesMax() {
-    return nodes.roundTripMs() < NodeConditions.DISTANT_MS
-        ? BEHIND_ENTRIES_MAX
-        : DISTANT_BEHIND_ENTRIES_MAX;
+    return nodes.hasDistantNode() ? DISTANT_BEHIND_ENTRIES_MAX : BEHIND_ENTRIES_MAX;
   }
 
   /**

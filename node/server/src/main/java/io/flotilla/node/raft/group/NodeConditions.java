@@ -24,7 +24,7 @@ public final class NodeConditions {
   private volatile Map<Integer, NodeHealth> others = Map.of();
   private volatile Map<Long, RaftGroupLeader> leaders = Map.of();
   private volatile long leadersNanos;
-  private volatile long roundTripMs;
+  private volatile List<Long> roundTripsMs = List.of();
 
   public NodeConditions(String peerId) {
     nodeId = NodeIdentity.nodeIdOf(peerId);
@@ -43,11 +43,16 @@ public final class NodeConditions {
 
   /** The round trip to the nearest of a few nodes, of other racks if possible; 0 if unknown. */
   public long roundTripMs() {
-    return roundTripMs;
+    return roundTripsMs.stream().min(Long::compare).orElse(0L);
   }
 
-  public void roundTripMs(long measured) {
-    roundTripMs = measured;
+  /** Whether any of those nodes is distant. */
+  public boolean hasDistantNode() {
+    return roundTripsMs.stream().anyMatch(ms -> ms >= DISTANT_MS);
+  }
+
+  public void roundTripsMs(List<Long> measured) {
+    roundTripsMs = measured;
   }
 
   public NodeHealth own() {

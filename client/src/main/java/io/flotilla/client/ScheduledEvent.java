@@ -11,20 +11,34 @@ import org.jspecify.annotations.Nullable;
  * @param key null if it has none
  * @param sizeBytes its size before compression
  * @param user who scheduled it; empty without a login
+ * @param revision see {@link Scheduler#withRevision}
  */
 @SuppressWarnings("ArrayRecordComponent") // equality by content is written out below
 public record ScheduledEvent(
-    String id, byte @Nullable [] key, int partition, Instant due, int sizeBytes, String user) {
+    String id,
+    byte @Nullable [] key,
+    int partition,
+    Instant due,
+    int sizeBytes,
+    String user,
+    long revision) {
 
   // Not a compact constructor: javac would leave @Nullable of the array out of the class file.
   public ScheduledEvent(
-      String id, byte @Nullable [] key, int partition, Instant due, int sizeBytes, String user) {
+      String id,
+      byte @Nullable [] key,
+      int partition,
+      Instant due,
+      int sizeBytes,
+      String user,
+      long revision) {
     this.id = id;
     this.key = key;
     this.partition = partition;
     this.due = due;
     this.sizeBytes = sizeBytes;
     this.user = user;
+    this.revision = revision;
   }
 
   /** The key as UTF-8 text; null if it has none. */
@@ -40,6 +54,7 @@ public record ScheduledEvent(
         && partition == that.partition
         && due.equals(that.due)
         && sizeBytes == that.sizeBytes
+        && revision == that.revision
         && user.equals(that.user);
   }
 

@@ -19,10 +19,11 @@ public interface Scheduler {
 
   /**
    * Publishes an event at a time; a past time means now. An event without a timestamp gets its due
-   * time. Fails with SCHEDULE_ID_USED if the name was used with another event or time.
+   * time. Fails with SCHEDULE_ID_USED if the name was used with another event or time, or was
+   * cancelled; see {@link #withRevision}.
    *
    * @param id 1 to 200 characters
-   * @return WAITING, unless the call is repeated or a cancellation came first
+   * @return WAITING, unless the call is repeated
    */
   ScheduleStatus schedule(String topic, String id, Event event, Instant at);
 
@@ -48,6 +49,14 @@ public interface Scheduler {
   default ScheduleStatus cancel(String topic, String id) {
     return cancel(topic, id, (byte[]) null);
   }
+
+  /**
+   * A scheduler whose calls have this revision instead of 0; the current time will do. Scheduling
+   * with a higher revision than a name's last replaces that event, whether it waits, is cancelled
+   * or is published. Calls with a lower one fail with SCHEDULE_ID_USED, so a late retry undoes
+   * nothing.
+   */
+  Scheduler withRevision(long revision);
 
   /** The waiting events, by due time. The stream fetches a page whenever it needs one. */
   Stream<ScheduledEvent> list(String topic);

@@ -55,7 +55,7 @@ public final class ClientParts implements AutoCloseable {
   }
 
   public Scheduler scheduler() {
-    return new ScheduleCalls(cluster.calls(), admin.timeout());
+    return new ScheduleCalls(cluster.calls(), admin.timeout(), 0);
   }
 
   public Access access() {

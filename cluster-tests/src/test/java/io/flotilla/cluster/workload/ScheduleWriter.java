@@ -9,6 +9,8 @@ import io.flotilla.proto.v1.CancelScheduledRequest;
 import io.flotilla.proto.v1.ScheduleEventRequest;
 import io.flotilla.proto.v1.ScheduleServiceGrpc;
 import io.flotilla.proto.v1.ScheduleStatus;
+import io.flotilla.proto.v1.ScheduledState;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -81,10 +83,16 @@ final class ScheduleWriter extends Client {
               ? stub.cancelScheduled(cancellation(request)).getStatus()
               : stub.scheduleEvent(request).getStatus();
     } catch (StatusRuntimeException e) {
-      if (!isPassing(e)) {
+      boolean cancelled = !cancels && e.getStatus().getCode() == Status.Code.ALREADY_EXISTS;
+      if (!cancelled && !isPassing(e)) {
         throw e;
       }
-      status = ScheduleStatus.getDefaultInstance();
+      status =
+          cancelled
+              ? ScheduleStatus.newBuilder()
+                  .setState(ScheduledState.SCHEDULED_STATE_CANCELLED)
+                  .build()
+              : ScheduleStatus.getDefaultInstance();
     }
     State state =
         switch (status.getState()) {

@@ -14,6 +14,7 @@ import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_FAILED;
 import static io.flotilla.proto.v1.RestoreState.RESTORE_STATE_FOLLOWING;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.node.bucket.FaultyBucket;
@@ -297,8 +298,8 @@ class RestoreTest {
     assertThat(source.schedules().waiting("orders")).containsExactly("due");
     assertThat(source.schedules().add("orders", "published", Duration.ZERO))
         .isEqualTo(ScheduledState.SCHEDULED_STATE_PUBLISHED);
-    assertThat(source.schedules().add("orders", "cancelled", WEEK))
-        .isEqualTo(ScheduledState.SCHEDULED_STATE_CANCELLED);
+    assertThatThrownBy(() -> source.schedules().add("orders", "cancelled", WEEK))
+        .hasMessageContaining("were cancelled");
     source.alter("orders", TopicSettings.newBuilder(), "schedule_paused");
     eventually(() -> source.values("orders"), List.of("0=published", "1=due")::equals);
   }

@@ -5,6 +5,7 @@ import static io.flotilla.client.ScheduleStatus.State.PUBLISHED;
 import static io.flotilla.client.ScheduleStatus.State.UNKNOWN;
 import static io.flotilla.client.ScheduleStatus.State.WAITING;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.client.Cleanup;
@@ -126,9 +127,33 @@ class ScheduledEventsTest extends ClusterFixture {
     assertThat(scheduler.cancel(topic, "a").state()).isEqualTo(CANCELLED);
     assertThat(scheduler.cancel(topic, "b").state()).isEqualTo(UNKNOWN);
 
-    assertThat(scheduler.schedule(topic, "a", Event.of("a"), DAY).state()).isEqualTo(CANCELLED);
-    assertThat(scheduler.schedule(topic, "b", Event.of("b"), DAY).state()).isEqualTo(CANCELLED);
+    for (String id : List.of("a", "b")) {
+      assertThatThrownBy(() -> scheduler.schedule(topic, id, Event.of(id), DAY))
+          .hasMessageContaining("were cancelled");
+    }
     assertThat(scheduler.list(topic)).isEmpty();
+  }
+
+  @Test
+  void aHigherRevisionReplacesAnEventInAnyStateAndALateRetryUndoesNothing() {
+    String topic = create(1, 1).getTopic().getName();
+    scheduler.schedule(topic, "a", Event.of("waits"), DAY);
+    scheduler.withRevision(1).schedule(topic, "a", Event.of("replaces it"), DAY);
+    assertThatThrownBy(() -> scheduler.schedule(topic, "a", Event.of("waits"), DAY))
+        .hasMessageContaining("revision 1");
+    assertThatThrownBy(() -> scheduler.cancel(topic, "a")).hasMessageContaining("revision 1");
+    assertThat(scheduler.list(topic).map(ScheduledEvent::revision)).containsExactly(1L);
+
+    cluster.flotilla(0, "scheduled", "cancel", topic, "a", "--revision", "1");
+    cluster.flotilla(
+        0, "publish", topic, "--value", "first", "--in", "1ms", "--id", "a", "--revision", "2");
+    awaitEvents(topic, "first");
+
+    assertThat(scheduler.withRevision(4).cancel(topic, "a").state()).isEqualTo(PUBLISHED);
+    assertThatThrownBy(() -> scheduler.withRevision(3).schedule(topic, "a", Event.of("late"), DAY))
+        .hasMessageContaining("revision 4");
+    scheduler.withRevision(5).schedule(topic, "a", Event.of("second"), Duration.ZERO);
+    awaitEvents(topic, "first", "second");
   }
 
   @Test
@@ -141,7 +166,13 @@ class ScheduledEventsTest extends ClusterFixture {
 
     for (String key : keys) {
       assertThat(scheduler.schedule(topic, "id", Event.of(key, key), DAY).partition()).isZero();
-      assertThat(scheduler.cancel(topic, "id", key).state()).isEqualTo(CANCELLED);
+      assertThat(
+              scheduler
+                  .withRevision(1)
+                  .schedule(topic, "id", Event.of(key, "new"), DAY)
+                  .partition())
+          .isZero();
+      assertThat(scheduler.withRevision(1).cancel(topic, "id", key).state()).isEqualTo(CANCELLED);
     }
     assertThat(keys.stream().map(key -> scheduler.schedule(topic, "new", Event.of(key, key), DAY)))
         .anyMatch(status -> status.partition() > 0);

@@ -24,9 +24,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Scheduler} with gRPC calls in the caller's thread. Thread-safe. */
-public record ScheduleCalls(UnaryCalls unary, Duration timeout) implements Scheduler {
+public record ScheduleCalls(UnaryCalls unary, Duration timeout, long revision)
+    implements Scheduler {
 
   private static final int PAGE_SIZE = 1_000;
+
+  @Override
+  public Scheduler withRevision(long other) {
+    return new ScheduleCalls(unary, timeout, other);
+  }
 
   @Override
   public ScheduleStatus schedule(String topic, String id, Event event, Instant at) {
@@ -51,11 +57,11 @@ public record ScheduleCalls(UnaryCalls unary, Duration timeout) implements Sched
     return ms < Long.MAX_VALUE && time.toNanosPart() % 1_000_000 != 0 ? ms + 1 : ms;
   }
 
-  private static ScheduleEventRequest.Builder request(String topic, String id, Event event) {
+  private ScheduleEventRequest.Builder request(String topic, String id, Event event) {
     Arguments.notNull("topic", topic);
     Arguments.notNull("id", id);
     Arguments.notNull("event", event);
-    var request = ScheduleEventRequest.newBuilder().setTopic(topic).setId(id);
+    var request = ScheduleEventRequest.newBuilder().setRevision(revision).setTopic(topic).setId(id);
     var wire = request.getEventBuilder();
     if (event.key() != null) {
       wire.setKey(ByteString.copyFrom(event.key()));
@@ -77,7 +83,8 @@ public record ScheduleCalls(UnaryCalls unary, Duration timeout) implements Sched
   public ScheduleStatus cancel(String topic, String id, byte @Nullable [] key) {
     Arguments.notNull("topic", topic);
     Arguments.notNull("id", id);
-    var request = CancelScheduledRequest.newBuilder().setTopic(topic).setId(id);
+    var request =
+        CancelScheduledRequest.newBuilder().setRevision(revision).setTopic(topic).setId(id);
     if (key != null) {
       request.setKey(ByteString.copyFrom(key));
     }
@@ -126,7 +133,8 @@ public record ScheduleCalls(UnaryCalls unary, Duration timeout) implements Sched
         wire.getPartition(),
         Instant.ofEpochMilli(wire.getDueUnixMs()),
         wire.getSizeBytes(),
-        wire.getUser());
+        wire.getUser(),
+        wire.getRevision());
   }
 
   private <T> T call(Function<ScheduleServiceBlockingStub, T> request, Repeat repeat) {

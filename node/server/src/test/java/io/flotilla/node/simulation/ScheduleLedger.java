@@ -66,7 +66,14 @@ final class ScheduleLedger {
   /** A request was rejected because its name is used. */
   void refused(String name, long request) {
     Known known = names.get(name);
-    assertThat(known != null && known.request != request).as("D1: %s is used", name).isTrue();
+    assertThat(
+            known != null
+                && (known.request != request
+                    || known.stage == ScheduledStage.SCHEDULED_STAGE_CANCELLED
+                    || known.stage == ScheduledStage.SCHEDULED_STAGE_UNKNOWN
+                    || (!known.waits() && latestMs >= known.endMs + DAY_MS)))
+        .as("D1: %s is used", name)
+        .isTrue();
   }
 
   /** An event has appeared in a log. */

@@ -38,8 +38,16 @@ final class Later {
               + " schedules nothing. Default: a random id.")
   @Nullable String id;
 
+  @Option(
+      names = "--revision",
+      paramLabel = "N",
+      description =
+          "With --id: replaces the event of that name if this is higher than its revision."
+              + " Default: 0.")
+  long revision;
+
   boolean isGiven() {
-    return delay != null || at != null || id != null;
+    return revision != 0 || delay != null || at != null || id != null;
   }
 
   /** The id; a random one stays the same. */

@@ -207,22 +207,25 @@ public final class PublishCommand extends ClusterAction<PublishOutput> {
     long started = System.nanoTime();
     scheduling = true;
     ScheduleStatus status =
-        later.schedule(client.scheduler(), topic, new Event(keyBytes, bytes, headers, null));
+        later.schedule(
+            client.scheduler().withRevision(later.revision),
+            topic,
+            new Event(keyBytes, bytes, headers, null));
     ScheduleOutput scheduled = ScheduleOutput.of(later.id(), status);
-    int events = status.state() == ScheduleStatus.State.CANCELLED ? 0 : 1;
+
     printer.one(
         new PublishOutput(
             topic,
-            events,
-            events,
-            events * (bytes.length + (keyBytes == null ? 0L : keyBytes.length)),
+            1,
+            1,
+            bytes.length + (keyBytes == null ? 0L : keyBytes.length),
             (System.nanoTime() - started) / 1_000_000,
             status.partition(),
             status.offset(),
             created,
             scheduled),
         scheduled.text(topic, utc()));
-    return events == 0 ? ExitCode.NO : ExitCode.DONE;
+    return ExitCode.DONE;
   }
 
   private ProducerOptions options() {

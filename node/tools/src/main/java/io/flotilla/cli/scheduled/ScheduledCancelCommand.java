@@ -43,6 +43,13 @@ final class ScheduledCancelCommand extends ClusterAction<ScheduleOutput> {
       description = "The same in Base64, for a key that is not text.")
   @Nullable String keyBase64;
 
+  @Option(
+      names = "--revision",
+      paramLabel = "N",
+      description =
+          "At least the event's revision, as flotilla scheduled list shows it. Default: 0.")
+  long revision;
+
   @Override
   protected String topic() {
     return topic;
@@ -55,7 +62,7 @@ final class ScheduledCancelCommand extends ClusterAction<ScheduleOutput> {
 
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) {
-    ScheduleStatus status = client.scheduler().cancel(topic, id, keyBytes());
+    ScheduleStatus status = client.scheduler().withRevision(revision).cancel(topic, id, keyBytes());
     ScheduleOutput output = ScheduleOutput.of(id, status);
     printer.one(output, output.text(topic, utc()));
     return status.state() == ScheduleStatus.State.CANCELLED ? ExitCode.DONE : ExitCode.NO;

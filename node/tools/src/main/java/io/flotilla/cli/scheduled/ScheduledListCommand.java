@@ -33,7 +33,8 @@ final class ScheduledListCommand extends WatchableAction<List<ScheduledListComma
       Instant due,
       int partition,
       long bytes,
-      String user) {}
+      String user,
+      long revision) {}
 
   @Parameters(paramLabel = "TOPIC", description = "The topic.")
   String topic = "";
@@ -69,6 +70,7 @@ final class ScheduledListCommand extends WatchableAction<List<ScheduledListComma
             .number("DUE", row -> Text.time(row.due(), utc()))
             .number("SIZE", row -> Text.bytes(row.bytes()))
             .wideNumber("PARTITION", Row::partition)
+            .number("REVISION", row -> String.valueOf(row.revision()))
             .text("USER", Row::user);
     printer.list(found.stream().limit(max).toList(), table, topic + " has no scheduled events");
     if (found.size() > max) {
@@ -89,6 +91,7 @@ final class ScheduledListCommand extends WatchableAction<List<ScheduledListComma
         event.due(),
         event.partition(),
         event.sizeBytes(),
-        event.user());
+        event.user(),
+        event.revision());
   }
 }

@@ -57,7 +57,7 @@ public record LeaderSchedules(
 
   private AppendOutcome accepted(Partition partition, AppendOutcome outcome, long nowMs) {
     if (outcome.getError() != ErrorReason.ERROR_REASON_UNSPECIFIED) {
-      throw new FlotillaException(outcome.getError(), why(partition, outcome.getError()));
+      throw new FlotillaException(outcome.getError(), why(partition, outcome));
     }
     ScheduledRow row = outcome.getSchedule().getRow();
     if (row.getStage() == ScheduledStage.SCHEDULED_STAGE_WAITING) {
@@ -66,11 +66,19 @@ public record LeaderSchedules(
     return outcome;
   }
 
-  private static String why(Partition partition, ErrorReason error) {
+  private static String why(Partition partition, AppendOutcome outcome) {
+    ScheduledRow known = outcome.getSchedule().getRow();
     ScheduleState state = ScheduleTimer.state(partition);
-    return switch (error) {
+    return switch (outcome.getError()) {
       case ERROR_REASON_SCHEDULE_ID_USED ->
-          "this id and key were used for another event, or for another time";
+          "this id and key %s, in revision %d"
+              .formatted(
+                  switch (known.getStage()) {
+                    case SCHEDULED_STAGE_WAITING -> "belong to another event or time";
+                    case SCHEDULED_STAGE_PUBLISHED -> "were published";
+                    default -> "were cancelled";
+                  },
+                  known.getRevision());
       case ERROR_REASON_PERMISSION_DENIED -> "another user has scheduled this event";
       case ERROR_REASON_SCHEDULE_LIMIT ->
           ("partition %d has %d scheduled events of %d MiB, and remembers %d more ids. It may have"

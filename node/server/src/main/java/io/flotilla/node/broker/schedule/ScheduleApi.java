@@ -109,13 +109,14 @@ public final class ScheduleApi {
     change
         .getCommandBuilder()
         .getScheduleBuilder()
+        .setRevision(request.getRevision())
         .getAddBuilder()
         .setRequestHash(hash(request))
         .setDueUnixMs(request.getPublishAtUnixMs())
         .setId(request.getId())
         .setUser(context.user());
     var name = new ScheduledName(request.getId(), event.hasKey() ? event.getKey() : null);
-    return new ScheduleCall(router, sender, topic, name, change.build(), context).run();
+    return send(topic, name, change, context);
   }
 
   /** Leaves out what a retry may change. */
@@ -146,14 +147,24 @@ public final class ScheduleApi {
 
   private CompletableFuture<ScheduleStatus> cancel(
       CancelScheduledRequest request, TopicInfo topic, RequestContext context) {
-    Caller caller = context.caller();
     Proposal.Builder change = Proposal.newBuilder();
     change
         .getCommandBuilder()
         .getScheduleBuilder()
-        .getRemoveBuilder()
-        .setAnyOwner(caller.may(Operation.OPERATION_DELETE, Resource.RESOURCE_TOPIC, topic.name()));
+        .setRevision(request.getRevision())
+        .getRemoveBuilder();
     var name = new ScheduledName(request.getId(), request.hasKey() ? request.getKey() : null);
+    return send(topic, name, change, context);
+  }
+
+  private CompletableFuture<ScheduleStatus> send(
+      TopicInfo topic, ScheduledName name, Proposal.Builder change, RequestContext context) {
+    Caller caller = context.caller();
+    FieldChecks.notNegative("revision", change.getCommand().getSchedule().getRevision());
+    change
+        .getCommandBuilder()
+        .getScheduleBuilder()
+        .setAnyOwner(caller.may(Operation.OPERATION_DELETE, Resource.RESOURCE_TOPIC, topic.name()));
     return new ScheduleCall(router, sender, topic, name, change.build(), context)
         .run()
         .exceptionallyAsync(

@@ -14,7 +14,6 @@ import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.ScheduledRow;
 import io.flotilla.proto.state.v1.ScheduledStage;
 import io.flotilla.proto.v1.ScheduleStatus;
-import io.flotilla.proto.v1.ScheduledState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -61,8 +60,9 @@ record ScheduleCall(
     PartitionId id = new PartitionId(topic.topicId(), partitions.get(0));
     Proposal.Builder request = routed.toBuilder();
     request.getCommandBuilder().setPartitionId(id.toLong());
-    if (partitions.size() > 1) {
-      request.clearEvent().getCommandBuilder().getScheduleBuilder().setKnownOnly(true);
+    request.getCommandBuilder().getScheduleBuilder().setKnownOnly(partitions.size() > 1);
+    if (partitions.size() > 1 && routed.getCommand().getSchedule().getRevision() == 0) {
+      request.clearEvent(); // It cannot replace anything.
     }
     return sender
         .sendOnce(request.build(), context)
@@ -94,10 +94,7 @@ record ScheduleCall(
     if (row.getStage() == ScheduledStage.SCHEDULED_STAGE_PUBLISHED) {
       status.setOffset(row.getOffset());
     }
-    if (row.getStage() == ScheduledStage.SCHEDULED_STAGE_UNKNOWN
-        && change.getCommand().getSchedule().hasAdd()) {
-      status.setState(ScheduledState.SCHEDULED_STATE_CANCELLED);
-    }
+
     return status.build();
   }
 }

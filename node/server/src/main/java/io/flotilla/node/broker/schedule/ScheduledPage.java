@@ -191,7 +191,8 @@ record ScheduledPage(ScheduledPosition after, int size, PageToken tokens) {
             .setPartition(at.getPartition())
             .setDueUnixMs(at.getDueUnixMs())
             .setSizeBytes(row.getBatch().getUncompressedBytes())
-            .setUser(row.getUser());
+            .setUser(row.getUser())
+            .setRevision(row.getRevision());
     if (event.hasKey()) { // A copy, so that the page does not keep the value.
       listed.setKey(ByteString.copyFrom(event.getKey().asReadOnlyByteBuffer()));
     }

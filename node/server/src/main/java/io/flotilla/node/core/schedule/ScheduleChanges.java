@@ -41,6 +41,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies one command for a partition's scheduled events, on the apply thread. An event leaves the
@@ -153,17 +154,41 @@ public final class ScheduleChanges {
     }
     state.setRoute(command.getRoute());
     ScheduledRow known = writes.rows.named(command.getName());
-    if (known == null && !command.getKnownOnly()) {
-      begin(command, nowMs);
-    } else if (known != null && command.hasAdd()) {
-      repeat(known, command.getAdd());
-    } else if (known != null) {
-      cancel(known, command, nowMs);
+    if (known != null) {
+      update(known, command, nowMs);
+    } else if (!command.getKnownOnly()) {
+      begin(command, null, nowMs);
     }
   }
 
-  private void begin(ScheduleCommand command, long nowMs) {
-    ScheduledRow.Builder row = ScheduledRow.newBuilder().setName(command.getName());
+  private void update(ScheduledRow known, ScheduleCommand command, long nowMs) {
+    long revision = command.getRevision();
+    if (revision < known.getRevision()) {
+      refuse(known);
+    } else if (revision == known.getRevision() && command.hasAdd()) {
+      repeat(known, command.getAdd());
+    } else if (ScheduleWrites.waits(known)
+        && !command.getAnyOwner()
+        && !Owners.mayUse(command.getOwner(), known.getOwner())) {
+      outcome.setError(ERROR_REASON_PERMISSION_DENIED);
+    } else if (command.hasAdd()) {
+      begin(command, known, nowMs);
+    } else if (ScheduleWrites.waits(known)) {
+      answer(
+          writes.add(end(known, nowMs).setStage(SCHEDULED_STAGE_CANCELLED).setRevision(revision)));
+    } else if (revision
+        > known.getRevision()) { // A revision between the two may still be on its way.
+      writes.remove(known);
+      answer(
+          writes.add(known.toBuilder().setRevision(revision).setForgetUnixMs(nowMs + REMEMBER_MS)));
+    } else {
+      answer(known);
+    }
+  }
+
+  private void begin(ScheduleCommand command, @Nullable ScheduledRow replaced, long nowMs) {
+    ScheduledRow.Builder row =
+        ScheduledRow.newBuilder().setName(command.getName()).setRevision(command.getRevision());
     AddScheduled add = command.getAdd();
     if (command.hasAdd()) {
       row.setStage(SCHEDULED_STAGE_WAITING)
@@ -181,9 +206,13 @@ public final class ScheduleChanges {
             || state.getWaitingBytes() + add.getSerializedSize() > WAITING_BYTES_MAX;
     if (!isWellFormed(row)) {
       outcome.setError(ERROR_REASON_INVALID_ARGUMENT);
-    } else if (ScheduleRows.names(state) >= NAMES_MAX || (command.hasAdd() && full)) {
+    } else if ((replaced == null && ScheduleRows.names(state) >= NAMES_MAX)
+        || (command.hasAdd() && full)) {
       outcome.setError(ERROR_REASON_SCHEDULE_LIMIT);
     } else {
+      if (replaced != null) {
+        writes.remove(replaced);
+      }
       answer(writes.add(row));
     }
   }
@@ -199,23 +228,17 @@ public final class ScheduleChanges {
   }
 
   private void repeat(ScheduledRow known, AddScheduled add) {
-    if (known.getStage() != SCHEDULED_STAGE_UNKNOWN
-        && known.getRequestHash() != add.getRequestHash()) {
-      outcome.setError(ERROR_REASON_SCHEDULE_ID_USED);
-    } else {
+    boolean counts = ScheduleWrites.waits(known) || known.getStage() == SCHEDULED_STAGE_PUBLISHED;
+    if (counts && known.getRequestHash() == add.getRequestHash()) {
       answer(known);
+    } else {
+      refuse(known);
     }
   }
 
-  private void cancel(ScheduledRow known, ScheduleCommand command, long nowMs) {
-    if (!ScheduleWrites.waits(known)) {
-      answer(known);
-    } else if (command.getRemove().getAnyOwner()
-        || Owners.mayUse(command.getOwner(), known.getOwner())) {
-      answer(writes.add(end(known, nowMs).setStage(SCHEDULED_STAGE_CANCELLED)));
-    } else {
-      outcome.setError(ERROR_REASON_PERMISSION_DENIED);
-    }
+  private void refuse(ScheduledRow known) {
+    outcome.setError(ERROR_REASON_SCHEDULE_ID_USED);
+    answer(known);
   }
 
   private void answer(ScheduledRow row) {
@@ -227,6 +250,7 @@ public final class ScheduleChanges {
     writes.remove(waiting);
     return ScheduledRow.newBuilder()
         .setName(waiting.getName())
+        .setRevision(waiting.getRevision())
         .setRequestHash(waiting.getRequestHash())
         .setDueUnixMs(waiting.getDueUnixMs())
         .setForgetUnixMs(nowMs + REMEMBER_MS);

@@ -43,7 +43,7 @@ nav:
   - Overview: README.md
   - Start:
       - start/first-event.md
-      - start/first-worker.md
+      - start/first-consumer.md
   - Concepts:
       - concepts/events.md
       - concepts/durability.md

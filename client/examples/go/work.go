@@ -1,22 +1,22 @@
-// go run work.go connection.go SERVER TOPIC GROUP   processes events one at a time, as a worker of a work group.
+// go run work.go connection.go SERVER TOPIC GROUP   runs jobs one at a time, as a worker of a work group.
 package main
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log"
 	"os"
 	"time"
 	"unicode/utf8"
 
 	pb "flotilla.example/stubs/flotillav1"
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
 
-// Your work goes here. If it returns an error, the event is retried.
+// Your work goes here. If it returns an error, the job is retried.
 func handle(event *pb.Event, attempt int32) error {
 	if !utf8.Valid(event.Value) {
 		return errors.New("the value is not UTF-8")
@@ -25,35 +25,37 @@ func handle(event *pb.Event, attempt int32) error {
 	return err
 }
 
-// work serves one stream. If Send fails, the next Recv returns the reason.
-func work(client pb.WorkServiceClient, join *pb.JoinWork) error {
-	stream, err := client.Work(context.Background())
-	if err == nil {
-		stream.Send(&pb.WorkRequest{Request: &pb.WorkRequest_Join{Join: join}})
-	}
-	for err == nil {
-		var response *pb.WorkResponse
-		response, err = stream.Recv()
-		for _, leased := range response.GetDelivery().GetEvents() {
-			ids := []string{leased.AckId}
-			if failure := handle(leased.Received.Event, leased.DeliveryAttempt); failure != nil {
-				stream.Send(&pb.WorkRequest{Request: &pb.WorkRequest_Nack{Nack: &pb.Nack{AckIds: ids, Reason: fmt.Sprintf("%q", failure)}}})
-			} else {
-				stream.Send(&pb.WorkRequest{Request: &pb.WorkRequest_Ack{Ack: &pb.AckIdList{AckIds: ids}}})
-			}
+func call[Q, A any](method func(context.Context, Q, ...grpc.CallOption) (A, error), request Q) A {
+	for ; ; time.Sleep(time.Second) {
+		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		response, err := method(ctx, request)
+		cancel()
+		switch status.Code(err) {
+		case codes.OK:
+			return response
+		case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled:
+			log.Print("trying again in a second: ", err)
+		default:
+			log.Fatal(err)
 		}
 	}
-	return err
 }
 
 func main() {
 	connection, err := connect(os.Args[1])
-	for ; err == nil; time.Sleep(time.Second) {
-		end := work(pb.NewWorkServiceClient(connection), &pb.JoinWork{Topics: os.Args[2:3], Group: os.Args[3]})
-		if code := status.Code(end); end != io.EOF && code != codes.Unavailable && code != codes.Aborted {
-			log.Fatal(end)
-		}
-		log.Print("joining again in a second: ", end)
+	if err != nil {
+		log.Fatal(err)
 	}
-	log.Fatal(err)
+	client, group := pb.NewWorkServiceClient(connection), os.Args[3]
+	for { // The lease must cover the call's timeout plus the job.
+		for _, job := range call(client.Receive, &pb.ReceiveRequest{Group: group, Topics: os.Args[2:3], LeaseMs: 60_000}).Jobs {
+			answer := &pb.SettleRequest{Group: group}
+			if failure := handle(job.Received.Event, job.DeliveryAttempt); failure != nil {
+				answer.Nack = []*pb.Nack{{Receipt: job.Receipt, Reason: fmt.Sprintf("%.4000q", failure)}}
+			} else {
+				answer.Ack = []string{job.Receipt}
+			}
+			call(client.Settle, answer)
+		}
+	}
 }

@@ -14,16 +14,17 @@ server, topic, key, *values = sys.argv[1:]
 events = [Event(key=key.encode(), value=value.encode()) for value in values]
 
 
-def with_retries(call, request, attempts=6):
+def with_retries(call, request, attempts=60):
     """Repeats a request that may or may not have arrived."""
     for attempt in range(1, attempts + 1):
         try:
             return call(request, timeout=10)
         except grpc.RpcError as error:
-            lost = error.code() in (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED)
+            lost = error.code().name in ("UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED")
             if not lost or attempt == attempts:
                 sys.exit(f"{reason(error)}: {error.details()}")
-            time.sleep(0.2 * attempt)
+            print(f"trying again in a second: {error.details()}", file=sys.stderr)
+            time.sleep(1)
 
 
 with connect(server) as channel:

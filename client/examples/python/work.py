@@ -1,36 +1,37 @@
-"""python3 work.py SERVER TOPIC GROUP   processes events one at a time, as a worker of a work group."""
-import queue
+"""python3 work.py SERVER TOPIC GROUP   runs jobs one at a time, as a worker of a work group."""
 import sys
 import time
 
 import grpc
-from flotilla.v1.work_service_pb2 import JoinWork, WorkRequest
+from flotilla.v1.work_service_pb2 import ReceiveRequest, SettleRequest
 from flotilla.v1.work_service_pb2_grpc import WorkServiceStub
 
 from connection import connect
 
 
-def handle(event, attempt):  # Your work goes here. If it raises, the event is retried.
+def handle(event, attempt):  # Your work goes here. If it raises, the job is retried.
     print(f"{event.key.decode()} {event.value.decode()} (attempt {attempt})", flush=True)
+
+
+def call(method, request):
+    while True:
+        try:
+            return method(request, timeout=10)
+        except grpc.RpcError as error:
+            if error.code().name not in ("UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED"):
+                raise
+            print(f"trying again in a second: {error.details()}", file=sys.stderr)
+            time.sleep(1)
 
 
 server, topic, group = sys.argv[1:]
 stub = WorkServiceStub(connect(server))
-while True:
-    requests = queue.SimpleQueue()
-    requests.put(WorkRequest(join=JoinWork(group=group, topics=[topic])))
-    try:
-        for response in stub.Work(iter(requests.get, None)):
-            for leased in response.delivery.events:
-                try:
-                    handle(leased.received.event, leased.delivery_attempt)
-                    requests.put(WorkRequest(ack={"ack_ids": [leased.ack_id]}))
-                except Exception as error:
-                    requests.put(WorkRequest(nack={"ack_ids": [leased.ack_id], "reason": repr(error)[:200]}))
-    except grpc.RpcError as end:
-        if end.code() not in (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.ABORTED):
-            sys.exit(f"{end.code().name}: {end.details()}")
-        print(f"joining again in a second: {end.details()}", file=sys.stderr)
-    finally:
-        requests.put(None)  # Ends the thread that sends them.
-    time.sleep(1)
+while True:  # The lease must cover the call's timeout plus the job.
+    for job in call(stub.Receive, ReceiveRequest(group=group, topics=[topic], lease_ms=60_000)).jobs:
+        answer = SettleRequest(group=group)
+        try:
+            handle(job.received.event, job.delivery_attempt)
+            answer.ack.append(job.receipt)
+        except Exception as error:
+            answer.nack.add(receipt=job.receipt, reason=repr(error)[:4000])
+        call(stub.Settle, answer)

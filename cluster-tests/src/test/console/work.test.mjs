@@ -1,4 +1,6 @@
 // The buttons of a work group's page. The group "mailer" has parked the events of anna, bruno and carla.
+// A worker is stuck with dora's second job; her first is a dead letter.
+import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { launch, open, picture, sound } from './browser.mjs';
 
@@ -6,12 +8,15 @@ let browser;
 before(async () => (browser = await launch()));
 after(() => browser.close());
 
-test('one parked event is retried, one skipped, and then all others are retried', async () => {
+test('jobs are retried, skipped and taken from their worker, and the group is paused', async () => {
   const page = await open(browser, 'groups/mailer');
   const dialog = page.getByRole('dialog');
   const row = (key) => page.getByRole('row').filter({ hasText: key });
   await page.getByText('3 of them parked').waitFor();
-  await row('carla').getByText('no mail server').waitFor();
+  await row('carla').getByText('no mail server ... Caused by: refused').click();
+  const reason = await row('carla').locator('pre').innerText();
+  assert.equal(reason.split('\n').length, 87);
+  await row('dora').getByText('stuck-worker').waitFor();
   await picture(page, 'flow-failing');
   await sound(page);
 
@@ -27,6 +32,39 @@ test('one parked event is retried, one skipped, and then all others are retried'
   await page.getByRole('button', { name: 'Retry all parked' }).click();
   await dialog.getByRole('button', { name: 'Retry', exact: true }).click();
   await page.getByText('0 of them parked').waitFor();
+
+  await row('dora').getByRole('button', { name: 'Retry' }).click();
+  await dialog.getByText('ends the lease of stuck-worker').waitFor();
+  await dialog.getByRole('button', { name: 'Retry', exact: true }).click();
+  await page.getByText('0 running').waitFor();
+
+  await page.getByRole('button', { name: 'Send dead letters back' }).click();
+  await dialog.getByLabel('Dead-letter topic').fill('failed-jobs');
+  await dialog.getByRole('button', { name: 'Send back' }).click();
+  await row('dora').getByText('it was sent back').waitFor();
+
+  for (const verb of ['Pause', 'Resume']) {
+    await page.getByRole('button', { name: `${verb}…` }).click();
+    await dialog.getByRole('button', { name: verb, exact: true }).click();
+  }
+  await page.getByRole('button', { name: 'Pause…' }).waitFor();
   await sound(page, { scan: false });
+  await page.context().close();
+});
+
+test('a scheduled event is listed, replaced and cancelled', async () => {
+  const page = await open(browser, 'topics/jobs?tab=scheduled');
+  const dialog = page.getByRole('dialog');
+  const row = page.getByRole('row').filter({ hasText: 'reminder' });
+  await row.getByRole('button', { name: 'Replace' }).click();
+  await dialog.locator('textarea').fill('a better mail');
+  await dialog.getByRole('button', { name: 'Replace', exact: true }).click();
+  await row.getByRole('cell', { name: '1', exact: true }).waitFor();
+  await picture(page, 'flow-scheduled');
+
+  await row.getByRole('button', { name: 'Cancel' }).click();
+  await dialog.getByRole('button', { name: 'Never publish it' }).click();
+  await page.getByText('No event is scheduled.').waitFor();
+  await sound(page);
   await page.context().close();
 });

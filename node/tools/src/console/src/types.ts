@@ -65,7 +65,7 @@ export interface TopicRow {
   restore: string;
 }
 
-export type Standing = 'NO_MEMBERS' | 'STUCK' | 'UNKNOWN' | 'FALLING_BEHIND' | 'FAILING' | 'PARKED' | 'CATCHING_UP' | 'UP_TO_DATE';
+export type Standing = 'PAUSED' | 'NO_MEMBERS' | 'STUCK' | 'UNKNOWN' | 'FALLING_BEHIND' | 'FAILING' | 'PARKED' | 'CATCHING_UP' | 'UP_TO_DATE';
 
 export interface GroupRow {
   name: string;
@@ -201,21 +201,35 @@ export interface GroupPartitionRow {
   parked: number;
 }
 
-export interface FailingRow {
+export interface JobRow {
   topic: string;
   topicId: string;
   partition: number;
   offset: string;
   key: string | null;
-  state: 'WAITING' | 'LEASED' | 'PARKED' | 'DEAD_LETTERING' | 'UNKNOWN';
+  state: 'WAITING' | 'RUNNING' | 'PARKED' | 'DEAD_LETTERING' | 'UNKNOWN';
   attempts: number;
   nextMs: number | null;
+  briefReason: string;
   reason: string;
   deadLetterError: string;
+  /** Empty unless it is running. */
+  worker: string;
+  startedMs: number;
 }
 
-export interface FailingPage {
-  rows: FailingRow[];
+export interface ScheduledRow {
+  id: string;
+  key: string | null;
+  keyBase64: string | null;
+  dueMs: number;
+  bytes: number;
+  user: string;
+  revision: string;
+}
+
+export interface JobsPage {
+  rows: JobRow[];
   more: boolean;
 }
 
@@ -235,7 +249,7 @@ export interface GroupPage {
   kind: 'CONSUMER' | 'WORK' | 'UNORDERED_WORK';
   mayRead: boolean;
   /** Null for a consumer group. */
-  work: { failing: number; parked: number; deadLettered: number; skipped: number; expired: number } | null;
+  work: ({ paused: boolean } & Record<'ready' | 'running' | 'failing' | 'parked' | 'deadLettered' | 'skipped' | 'expired', number>) | null;
   generation: string;
   assignor: string;
   coordinator: number;

@@ -1,6 +1,7 @@
 // A group's page: its lag in one sentence, then its partitions, members and history.
 import { useSignal } from '@preact/signals';
 import { DeleteGroup } from '../actions/DeleteGroup';
+import { PauseGroup } from '../actions/PauseGroup';
 import { ResetGroup } from '../actions/ResetGroup';
 import { here, usePage } from '../api';
 import { ago, duration, number, plural, rate, short, when } from '../format';
@@ -12,7 +13,7 @@ import { GroupState, Status } from '../ui/Status';
 import { Table, type Column } from '../ui/Table';
 import { Waiting } from '../ui/Waiting';
 import { Zone } from '../ui/Zone';
-import { Failing } from './Failing';
+import { Jobs } from './Jobs';
 
 export function Group({ name }: { name: string }) {
   const state = usePage<GroupPage>('group', { name, page: query.value.get('page') ?? '' });
@@ -35,7 +36,7 @@ function members({ kind, memberCount, generation, assignor }: GroupPage) {
 }
 
 function Whole({ page }: { page: GroupPage }) {
-  const open = useSignal<'' | 'reset' | 'delete'>('');
+  const open = useSignal<'' | 'reset' | 'delete' | 'pause' | 'resume'>('');
   return (
     <>
       <div class="bar">
@@ -49,6 +50,11 @@ function Whole({ page }: { page: GroupPage }) {
         </div>
         {here.value?.actions && (
           <div class="buttons">
+            {page.work && (
+              <button type="button" onClick={() => (open.value = page.work?.paused ? 'resume' : 'pause')}>
+                {page.work.paused ? 'Resume…' : 'Pause…'}
+              </button>
+            )}
             <button type="button" onClick={() => (open.value = 'reset')}>
               Reset…
             </button>
@@ -74,7 +80,7 @@ function Whole({ page }: { page: GroupPage }) {
           show={(value) => duration(value * 1_000)}
         />
       )}
-      <Failing group={page} />
+      <Jobs group={page} />
       <h2>Partitions</h2>
       <Table
         label="Partitions of the group"
@@ -84,7 +90,7 @@ function Whole({ page }: { page: GroupPage }) {
         empty="It has no partitions and has committed nothing."
       />
       <Pager of={page.partitions} noun="partitions" />
-      <h2>Members</h2>
+      <h2>{page.work ? 'Workers' : 'Members'}</h2>
       <Table
         label="Members"
         columns={page.work ? WORKERS : MEMBERS}
@@ -104,6 +110,9 @@ function Whole({ page }: { page: GroupPage }) {
           </li>
         ))}
       </ol>
+      {(open.value === 'pause' || open.value === 'resume') && (
+        <PauseGroup group={page.name} resume={open.value === 'resume'} onClose={() => (open.value = '')} />
+      )}
       {open.value === 'reset' && <ResetGroup group={page} onClose={() => (open.value = '')} />}
       {open.value === 'delete' && (
         <DeleteGroup group={page} onClose={() => (open.value = '')} onDone={() => go(href(['groups']))} />
@@ -165,4 +174,7 @@ const MEMBERS: Column<MemberRow>[] = [
 ];
 
 /** Workers own no partitions. */
-const WORKERS = MEMBERS.filter(({ head }) => head !== 'Partitions' && head !== 'Events behind');
+const WORKERS: Column<MemberRow>[] = [
+  { head: 'Worker', cell: ({ id }) => id },
+  ...MEMBERS.filter(({ head }) => head === 'Host' || head === 'Node' || head === 'Since'),
+];

@@ -1,4 +1,4 @@
-// A topic's page: a summary line and four tabs.
+// A topic's page: a summary line and tabs.
 import { useSignal } from '@preact/signals';
 import { DeleteTopic } from '../actions/DeleteTopic';
 import { Publish } from '../actions/Publish';
@@ -12,11 +12,13 @@ import { Table } from '../ui/Table';
 import { Waiting } from '../ui/Waiting';
 import { GROUP_COLUMNS } from './Groups';
 import { Partitions } from './Partitions';
+import { Scheduled } from './Scheduled';
 import { TopicSettings } from './TopicSettings';
 import { TopicState } from './Topics';
 
 const TABS = [
   ['events', 'Events'],
+  ['scheduled', 'Scheduled'],
   ['partitions', 'Partitions'],
   ['groups', 'Groups'],
   ['settings', 'Settings'],
@@ -51,6 +53,8 @@ export function Topic({ name }: { name: string }) {
               <TopicGroups page={topic} />
             ) : tab === 'settings' ? (
               <TopicSettings page={topic} />
+            ) : topic.readable && tab === 'scheduled' ? (
+              <Scheduled topic={name} />
             ) : topic.readable ? (
               <EventsTab topic={topic.topic} />
             ) : (

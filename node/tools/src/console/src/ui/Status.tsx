@@ -24,6 +24,7 @@ const STANDINGS: Record<Standing, [Tone, string]> = {
   UP_TO_DATE: ['ok', 'up to date'],
   CATCHING_UP: ['warn', 'catching up'],
   FALLING_BEHIND: ['warn', 'falling behind'],
+  PAUSED: ['warn', 'paused'],
   FAILING: ['warn', 'failing events'],
   PARKED: ['warn', 'parked events'],
   UNKNOWN: ['warn', 'not known'],

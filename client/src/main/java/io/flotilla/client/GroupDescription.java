@@ -58,7 +58,9 @@ public record GroupDescription(
     /** Every partition is with the member that should have it. */
     STABLE,
     /** Some partitions are moving from one member to another. */
-    REBALANCING
+    REBALANCING,
+    /** A work group whose workers get no jobs until it is resumed. */
+    PAUSED
   }
 
   public GroupDescription {

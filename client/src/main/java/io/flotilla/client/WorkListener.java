@@ -13,13 +13,13 @@ public interface WorkListener {
   default void acknowledged(ReceivedEvent event) {}
 
   /**
-   * The lease of an event that the handler has begun ended before its ack. The event is delivered
-   * again if it is still open.
+   * The lease of an event that the handler has begun was lost before its ack. The event is
+   * delivered again if it is still open.
    */
   default void expired(ReceivedEvent event) {}
 
   /**
-   * A topic does not exist yet, and the worker waits for it.
+   * A topic does not exist yet, and the worker waits for it. It may be the dead-letter topic.
    *
    * @param similar an existing topic with a similar name; empty if there is none
    */

@@ -23,12 +23,12 @@ public final class WorkOptions {
   private StartPosition from = StartPosition.earliest();
   private int concurrency = 1;
   private boolean unordered;
-  private Duration lease = Duration.ofMinutes(10);
+  private Duration timeout = Duration.ofMinutes(10);
   private int maxAttempts = 10;
   private Duration minBackoff = Duration.ofSeconds(1);
   private @Nullable Duration maxBackoff;
   private String deadLetterTopic = "";
-  private Duration sessionTimeout = Duration.ofMillis(1_500);
+
   private Duration closeTimeout = Duration.ofSeconds(30);
   private String clientId = "";
   private WorkListener listener = new WorkListener() {};
@@ -41,7 +41,7 @@ public final class WorkOptions {
   /**
    * Creates the default options.
    *
-   * @param group the group's name; the group is created when its first worker joins
+   * @param group the group's name; the group is created when its first worker runs
    * @param topics names of topics, or patterns in which {@code *} stands for any characters
    */
   public static WorkOptions of(String group, String... topics) {
@@ -95,7 +95,10 @@ public final class WorkOptions {
     return concurrency;
   }
 
-  /** True: events of one key may be processed at the same time. All workers must agree. */
+  /**
+   * True: events of one key may be processed at the same time. The group's first worker decides
+   * this, and the others must agree.
+   */
   public WorkOptions unordered(boolean noOrder) {
 
     return with(copy -> copy.unordered = noOrder);
@@ -105,14 +108,17 @@ public final class WorkOptions {
     return unordered;
   }
 
-  /** How long the handler may take for an event: 100 ms to a day. Default: 10 minutes. */
-  public WorkOptions lease(Duration time) {
-    between("lease", time, 100, Duration.ofDays(1));
-    return with(copy -> copy.lease = time);
+  /**
+   * How long the handler may take for an event: 100 ms to 7 days. It is then interrupted, and the
+   * attempt has failed. Default: 10 minutes.
+   */
+  public WorkOptions timeout(Duration time) {
+    between("timeout", time, 100, Duration.ofDays(7));
+    return with(copy -> copy.timeout = time);
   }
 
-  public Duration lease() {
-    return lease;
+  public Duration timeout() {
+    return timeout;
   }
 
   /** After this many failed attempts an event is parked: 1 to 1,000,000. Default: 10. */
@@ -164,16 +170,6 @@ public final class WorkOptions {
     return deadLetterTopic;
   }
 
-  /** How long leases outlast a lost connection: 100 ms to an hour. Default: 1.5 s. */
-  public WorkOptions sessionTimeout(Duration timeout) {
-    between("sessionTimeout", timeout, 100, Duration.ofHours(1));
-    return with(copy -> copy.sessionTimeout = timeout);
-  }
-
-  public Duration sessionTimeout() {
-    return sessionTimeout;
-  }
-
   /** How long {@link Worker#close} waits for running handlers. Default: 30 s. */
   public WorkOptions closeTimeout(Duration timeout) {
     Arguments.duration("closeTimeout", timeout, Duration.ZERO);
@@ -184,7 +180,7 @@ public final class WorkOptions {
     return closeTimeout;
   }
 
-  /** A name that is shown in group descriptions. */
+  /** A name that is shown in group descriptions, with a random suffix. */
   public WorkOptions clientId(String name) {
     Arguments.notNull("name", name);
     return with(copy -> copy.clientId = name);
@@ -209,12 +205,12 @@ public final class WorkOptions {
     copy.from = from;
     copy.concurrency = concurrency;
     copy.unordered = unordered;
-    copy.lease = lease;
+    copy.timeout = timeout;
     copy.maxAttempts = maxAttempts;
     copy.minBackoff = minBackoff;
     copy.maxBackoff = maxBackoff;
     copy.deadLetterTopic = deadLetterTopic;
-    copy.sessionTimeout = sessionTimeout;
+
     copy.closeTimeout = closeTimeout;
     copy.clientId = clientId;
     copy.listener = listener;

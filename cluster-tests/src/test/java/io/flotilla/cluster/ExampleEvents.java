@@ -5,10 +5,12 @@ import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.Handler;
 import io.flotilla.client.NackException;
+import io.flotilla.client.NewTopic;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.WorkOptions;
 import io.flotilla.client.Worker;
 import io.flotilla.cluster.harness.Await;
+import io.flotilla.proto.v1.JobFilter;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -28,6 +30,9 @@ final class ExampleEvents {
     }
     if (words.get(0).equals("group") && words.contains("mailer")) {
       try (FlotillaClient client = FlotillaClient.connect(servers)) {
+        if (words.contains("failed-mails") && client.admin().listTopics("failed-mails").isEmpty()) {
+          client.admin().createTopic(NewTopic.of("failed-mails", 1));
+        }
         client.admin().listGroups("mailer").forEach(old -> client.admin().deleteGroup(old.name()));
         park(client);
       }
@@ -48,7 +53,10 @@ final class ExampleEvents {
           Duration.ofSeconds(60),
           () ->
               !admin.listGroups("mailer").isEmpty()
-                  && admin.workGroups().listFailing("mailer", "", 1).stream()
+                  && admin
+                      .workGroups()
+                      .listJobs("mailer", "", JobFilter.JOB_FILTER_PARKED, 1)
+                      .stream()
                       .anyMatch(one -> one.getPartition() == 0 && one.getOffset() == 0));
     }
   }

@@ -159,7 +159,7 @@ class DocsTest {
 
   @Test
   void mutantsOfTheDocumentsAreFound() throws IOException {
-    String walk = "docs/start/first-worker.md";
+    String walk = "docs/start/first-consumer.md";
     for (String[] mutant :
         new String[][] {
           {"README.md", "(LICENSE)", "(LICENCE)", "LICENCE leads to no file"},

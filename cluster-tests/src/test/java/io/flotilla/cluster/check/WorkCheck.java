@@ -16,23 +16,26 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the guarantees of work groups and scheduled events.
  *
- * <p>A worker whose lease has ended may run at any time, and may never learn of that. So a run
- * binds others only if its lease is proved to have lasted. Two kinds are: one whose nack was
- * confirmed, and the last attempt of an event that is no dead letter. A confirmed ack proves less,
- * because the ack of a settled event succeeds, too.
+ * <p>A worker whose lease has ended may run at any time, and may never learn of that. Its ack still
+ * counts. So only two kinds of runs must have ended before their key goes on: one whose nack was
+ * confirmed, and the first to ack an event that is no dead letter.
  */
 public final class WorkCheck {
 
   /** Due times follow the time that the nodes agree on, which they learn with some delay. */
   private static final long CLOCK_ERROR_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Only later leases are exclusive, so that their loss is the event's own failure. */
-  private static final int LOSSES_WITHOUT_BLAME = 2;
+  /** Only later expiries count as failures. */
+  private static final int LOSSES_WITHOUT_BLAME = 4;
+
+  /** No worker begins an event later than this after it was leased. */
+  private static final long DELIVERY_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
   private final WorkHistory history;
   private final Map<Stored, List<Run>> runs;
@@ -91,11 +94,15 @@ public final class WorkCheck {
           report(Invariant.ONE_LEASE_PER_KEY, event, "had attempt " + run.attempt() + " twice");
         }
         checkFollows(lastProved.get(key), run);
-        if (run.isConfirmed(Answer.NACK)
-            || (i == all.size() - 1 && !deadLetters.containsKey(event))) {
+        if (run.isConfirmed(Answer.NACK)) {
           lastProved.put(key, run);
         }
       }
+      Comparator<Run> byEnd = Comparator.comparingLong(Run::endedNanos);
+      all.stream()
+          .filter(run -> run.answer() == Answer.ACK && !deadLetters.containsKey(event))
+          .min(byEnd)
+          .ifPresent(first -> lastProved.merge(key, first, BinaryOperator.maxBy(byEnd)));
     }
   }
 
@@ -115,30 +122,35 @@ public final class WorkCheck {
   private void checkSettled(Stored event) {
     List<Run> all = runsOf(event);
     List<DeadLetter> copies = deadLetters.getOrDefault(event, List.of());
-    List<Run> proved = all.stream().filter(run -> run.isConfirmed(Answer.NACK)).toList();
+
     if (!copies.isEmpty()) {
       copies.forEach(copy -> checkParked(copy, all));
     } else if (all.isEmpty()) {
       report(Invariant.WORK_IS_DONE, event, "was never delivered");
-    } else {
+    } else if (all.stream().noneMatch(run -> run.answer() == Answer.ACK && !run.expired())) {
       Run last = all.get(all.size() - 1);
-      proved = List.of(last);
+
       if (last.answer() == Answer.NACK && last.attempt() >= history.maxAttempts()) {
         report(Invariant.DEAD_LETTER_IS_KEPT, event, "has failed, and has no dead letter");
-      } else if (last.answer() != Answer.ACK || (last.expired() && last.confirmedNanos() == null)) {
-        report(Invariant.WORK_IS_DONE, event, "was settled without an ack of its last lease");
+      } else {
+        report(Invariant.WORK_IS_DONE, event, "was settled without an ack ");
       }
     }
-    long openUntil = proved.stream().mapToLong(Run::endedNanos).max().orElse(Long.MIN_VALUE);
+    long openUntil =
+        all.stream()
+            .mapToLong(run -> run.beganNanos() - DELIVERY_NANOS_MAX)
+            .max()
+            .orElse(Long.MIN_VALUE);
     if (all.stream()
         .filter(run -> run.isConfirmed(Answer.ACK))
         .anyMatch(run -> Objects.requireNonNull(run.confirmedNanos()) < openUntil)) {
-      report(Invariant.ACK_IS_KEPT, event, "was open after a confirmed ack");
+      report(Invariant.ACK_IS_KEPT, event, "was leased after a confirmed ack");
     }
   }
 
   private void checkParked(DeadLetter copy, List<Run> all) {
-    long nacks = all.stream().filter(run -> run.answer() == Answer.NACK).count();
+    // The Java worker turns an ack into a nack if its timeout has just passed.
+    long nacks = all.stream().filter(run -> run.answer() != Answer.NONE).count();
     long blamed = Math.max(0, copy.deliveries() - nacks - LOSSES_WITHOUT_BLAME);
     if (nacks + blamed < history.maxAttempts()) {
       report(

@@ -84,6 +84,15 @@ class WorkCheckTest {
   }
 
   @Test
+  void aLateAckSettlesAnEventWhoseNextAttemptFails() {
+    Stored event = event("a", "late");
+    confirmed(event, 1, 0, 4, ACK);
+    confirmed(event, 2, 3, 5, NACK);
+    confirmed(event("a", "next"), 1, 6, 7, ACK);
+    assertThat(broken()).isEmpty();
+  }
+
+  @Test
   void anEventThatNobodyGotIsFound() {
     event("a", "skipped");
 
@@ -144,7 +153,7 @@ class WorkCheckTest {
   void aDeliveryAfterAConfirmedAckIsFound() {
     Stored event = event("a", "twice");
     confirmed(event, 1, 0, 1, ACK);
-    confirmed(event, 2, 2, 3, ACK);
+    confirmed(event, 2, 12, 13, ACK);
 
     assertThat(broken()).containsExactly(ACK_IS_KEPT);
   }
@@ -159,8 +168,8 @@ class WorkCheckTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"3, false", "4, true"})
-  void theFirstTwoLostLeasesDoNotParkAnEvent(int deliveries, boolean sound) {
+  @CsvSource({"5, false", "6, true"})
+  void theFirstFourLostLeasesDoNotParkAnEvent(int deliveries, boolean sound) {
     Stored event = event("a", "unlucky");
     confirmed(event, deliveries, 0, 1, NACK);
     deadLetters.add(new DeadLetter(event, deliveries));

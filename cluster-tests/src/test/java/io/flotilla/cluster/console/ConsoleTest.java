@@ -17,7 +17,10 @@ import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.harness.Tools;
 import io.flotilla.cluster.workload.Seeds;
-import io.flotilla.proto.v1.FailingState;
+import io.flotilla.proto.v1.JobFilter;
+import io.flotilla.proto.v1.Nack;
+import io.flotilla.proto.v1.ReceiveRequest;
+import io.flotilla.proto.v1.SettleRequest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -194,24 +197,59 @@ class ConsoleTest {
                     worker.run(
                         event -> {
                           attempts.incrementAndGet();
-                          throw new IOException("no mail server");
+                          throw new IOException(
+                              "no mail server"
+                                  + "\n\tat com.example.Mailer.send(Mailer.java:42)".repeat(85)
+                                  + "\nCaused by: refused");
                         }));
         Await.until("all are parked", SOON, () -> attempts.get() == 3 && parked(client) == 3);
       }
       working.join();
 
+      cluster.createTopic("failed-jobs", 1);
+      client.scheduler().schedule("jobs", "reminder", Event.of("emil", "mail"), Duration.ofDays(1));
+      producer.publish("jobs", Event.of("dora", "mail")).join();
+      producer.publish("jobs", Event.of("dora", "mail")).join();
+      var stuck =
+          ReceiveRequest.newBuilder()
+              .setGroup("mailer")
+              .addTopics("jobs")
+              .setWorker("stuck-worker");
+      var work = cluster.anyWire().work();
+      stuck.setLeaseMs(600_000).setDeadLetterTopic("failed-jobs");
+      var giveUp =
+          Nack.newBuilder()
+              .setReceipt(work.receive(stuck.build()).getJobs(0).getReceipt())
+              .setNoRetry(true);
+      work.settle(SettleRequest.newBuilder().setGroup("mailer").addNack(giveUp).build());
+      Await.until(
+          "it has dora's second job", SOON, () -> work.receive(stuck.build()).getJobsCount() == 1);
+
       run("work.test.mjs");
 
       assertThat(parked(client)).isZero();
+      cluster
+          .anyWire()
+          .work()
+          .settle(
+              SettleRequest.newBuilder()
+                  .setGroup("mailer")
+                  .setWorker("stuck-worker")
+                  .setStopping(true)
+                  .build());
       client.admin().deleteGroup("mailer");
+      client.admin().deleteGroup("mailer-redrive");
     }
     life.forget("jobs");
+    life.forget("failed-jobs");
   }
 
   private static long parked(FlotillaClient client) {
-    return client.admin().workGroups().listFailing("mailer", "jobs", 10).stream()
-        .filter(event -> event.getState() == FailingState.FAILING_STATE_PARKED)
-        .count();
+    return client
+        .admin()
+        .workGroups()
+        .listJobs("mailer", "jobs", JobFilter.JOB_FILTER_PARKED, 10)
+        .size();
   }
 
   @Test

@@ -17,16 +17,11 @@ import io.flotilla.client.WorkOptions;
 import io.flotilla.cluster.figures.WorkBench.Crew;
 import io.flotilla.cluster.figures.WorkBench.Job;
 import io.flotilla.cluster.harness.Await;
-import io.flotilla.cluster.harness.FaultProxy;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.harness.Wire;
-import io.flotilla.proto.v1.AckIdList;
-import io.flotilla.proto.v1.JoinWork;
-import io.flotilla.proto.v1.LeasedEvent;
-import io.flotilla.proto.v1.WorkRequest;
-import io.flotilla.proto.v1.WorkResponse;
-import io.grpc.StatusException;
-import io.grpc.stub.BlockingClientCall;
+import io.flotilla.proto.v1.ReceiveRequest;
+import io.flotilla.proto.v1.SettleRequest;
+import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -119,39 +114,32 @@ final class WorkFigures {
     }
   }
 
-  private static BlockingClientCall<WorkRequest, WorkResponse> join(Wire wire, Job job)
-      throws StatusException, InterruptedException {
-    var call = wire.work();
-    JoinWork.Builder join =
-        JoinWork.newBuilder()
-            .setGroup(job.group())
-            .addTopics(job.topic())
-            .setConcurrency(job.concurrency());
-    call.write(WorkRequest.newBuilder().setJoin(join).build());
-    return call;
+  private static ReceiveRequest request(Job job) {
+    return ReceiveRequest.newBuilder()
+        .setGroup(job.group())
+        .addTopics(job.topic())
+        .setMaxJobs(500)
+        .setLeaseMs(10_000)
+        .build();
   }
 
-  /** The plainest worker: it sends one request for each ack. */
+  /** The plainest worker with batches: it makes one call at a time. */
   private void stub(Job job) {
     try (Wire wire = Wire.to(cluster.node(1 + stubs.getAndIncrement() % cluster.size()))) {
       try {
-        var call = join(wire, job);
         while (!Thread.interrupted()) {
-          WorkResponse response = Objects.requireNonNull(call.read());
-          for (LeasedEvent event : response.getDelivery().getEventsList()) {
-            job.handler().accept(event.getReceived().getEvent().getValue().toByteArray());
-            AckIdList.Builder id = AckIdList.newBuilder().addAckIds(event.getAckId());
-            call.write(WorkRequest.newBuilder().setAck(id).build());
+          SettleRequest.Builder acks = SettleRequest.newBuilder().setGroup(job.group());
+          for (var one : wire.work().receive(request(job)).getJobsList()) {
+            job.handler().accept(one.getReceived().getEvent().getValue().toByteArray());
+            acks.addAck(one.getReceipt());
           }
-          if (response.hasResult()) {
-            assertThat(response.getResult().hasFailure()).as("an ack has failed").isFalse();
-            job.confirmed().accept(response.getResult().getAckIdsCount());
-          }
+          assertThat(wire.work().settle(acks.build()).getRefusedMap()).isEmpty();
+          job.confirmed().accept(acks.getAckCount());
         }
-      } catch (InterruptedException e) {
-        return; // The measurement has ended.
-      } catch (StatusException e) {
-        throw new AssertionError(e);
+      } catch (StatusRuntimeException e) {
+        if (!Thread.interrupted()) { // Otherwise the measurement has ended.
+          throw e;
+        }
       }
     }
   }
@@ -165,12 +153,12 @@ final class WorkFigures {
 
   private void takeover() {
     String topic = bench.fill("held", WorkBench.PARTITIONS, HELD, KEYS);
-    takeoverMs(topic); // For the JIT compiler.
+
     List<Long> all = LongStream.range(0, ROUNDS).mapToObj(n -> takeoverMs(topic)).sorted().toList();
     say("worker lost, another has its events", "%s ms", all);
   }
 
-  /** A worker has all events. Its connection is reset, as when its process is killed. */
+  /** A worker has all events. It is killed with the Java worker's whole lease time left. */
   private long takeoverMs(String topic) {
     Set<Long> taken = ConcurrentHashMap.newKeySet();
     AtomicLong lastTaken = new AtomicLong();
@@ -180,26 +168,14 @@ final class WorkFigures {
           taken.add(WorkBench.stamp(value));
         };
     Job job = bench.job(topic, 10 * HELD, handler, more -> {});
-    try (FaultProxy proxy = FaultProxy.to(cluster.node(1).clientPort());
-        Wire wire = Wire.to(proxy.port())) {
-      var victim = join(wire, job);
-      int held = 0;
-      while (held < HELD) {
-        held += Objects.requireNonNull(victim.read()).getDelivery().getEventsCount();
-      }
-      try (Crew other = new Crew(this::java, 1, job)) {
-        Await.until(
-            "both are members",
-            PATIENCE,
-            () -> client.admin().describeGroup(job.group()).members().size() == 2);
-        assertThat(taken).isEmpty();
-        long cut = System.nanoTime();
-        proxy.cut();
-        Await.until("the other has all events", PATIENCE, () -> taken.size() == HELD);
-        return (lastTaken.get() - cut) / 1_000_000;
-      }
-    } catch (StatusException | InterruptedException e) {
-      throw new AssertionError(e);
+    int held = 0;
+    while (held < HELD) {
+      held += cluster.anyWire().work().receive(request(job)).getJobsCount();
+    }
+    long killed = System.nanoTime();
+    try (Crew other = new Crew(this::java, 1, job)) {
+      Await.until("the other has all events", PATIENCE, () -> taken.size() == HELD);
+      return (lastTaken.get() - killed) / 1_000_000;
     }
   }
 
@@ -208,7 +184,7 @@ final class WorkFigures {
     if (cluster.size() == 1) {
       return;
     }
-    String topic = bench.fill("killed", 1, 4_000 * (int) WINDOW.toSeconds(), KEYS);
+    String topic = bench.fill("killed", 1, 15_000 + 4_000 * (int) WINDOW.toSeconds(), KEYS);
     List<Long> pauses = new ArrayList<>();
     AtomicLong handled = new AtomicLong();
     AtomicLong twice = new AtomicLong();
@@ -230,7 +206,7 @@ final class WorkFigures {
         Await.until("the workers are warm", PATIENCE, () -> seen.size() > 100 * WINDOW.toSeconds());
         longest.set(0);
         cluster.kill(victim);
-        last(Duration.ofSeconds(4)); // Longer than a session's timeout, after which events repeat.
+        last(Duration.ofSeconds(13)); // Longer than a lease, after which events repeat.
         int before = seen.size();
         Await.until("work goes on", PATIENCE, () -> seen.size() > before + 100);
         pauses.add(longest.get() / 1_000_000);

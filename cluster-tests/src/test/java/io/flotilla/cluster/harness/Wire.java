@@ -8,8 +8,6 @@ import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.GroupAdminServiceGrpc;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
-import io.flotilla.proto.v1.WorkRequest;
-import io.flotilla.proto.v1.WorkResponse;
 import io.flotilla.proto.v1.WorkServiceGrpc;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -23,8 +21,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.AbstractStub;
-import io.grpc.stub.BlockingClientCall;
-import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -144,10 +140,8 @@ public final class Wire implements AutoCloseable {
     return GroupConsumerServiceGrpc.newStub(channel);
   }
 
-  /** Opens a worker's stream. */
-  public BlockingClientCall<WorkRequest, WorkResponse> work() {
-    return ClientCalls.blockingBidiStreamingCall(
-        channel, WorkServiceGrpc.getWorkMethod(), CallOptions.DEFAULT);
+  public WorkServiceGrpc.WorkServiceBlockingStub work() {
+    return inTime(WorkServiceGrpc.newBlockingStub(channel));
   }
 
   /** The internal service between nodes. */

@@ -22,6 +22,7 @@ import io.flotilla.proto.types.v1.StartFrom;
 import io.flotilla.proto.v1.CommittedOffset;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.FetchOffsetsRequest;
+import io.flotilla.proto.v1.JobFilter;
 import io.flotilla.proto.v1.ListOffsetsRequest;
 import io.flotilla.proto.v1.ListedOffset;
 import java.io.IOException;
@@ -127,8 +128,14 @@ class OtherLanguagesTest {
     Project project = project(language).with("FLOTILLA_TOKEN", createTopicAndUser(topic));
     String program = language.isPackaged() ? "publish" : "publish_secured";
 
-    Script.Result untrusted = project.run(program, secured.server(), topic, "1", "Bruno");
-    assertThat(untrusted.exitCode()).as(untrusted.output()).isNotZero();
+    if (language.isPackaged()) {
+      try (Worker untrusted = new Worker(project, program, secured.server(), topic, "1", "Bruno")) {
+        untrusted.awaitRetry();
+      }
+    } else {
+      Script.Result untrusted = project.run(program, secured.server(), topic, "1", "Bruno");
+      assertThat(untrusted.exitCode()).as(untrusted.output()).isNotZero();
+    }
 
     assertThat(run(project.trusting(secured.ca()), program, secured.server(), topic, "1", "Bruno"))
         .containsExactly(topic + "-0@0");
@@ -207,7 +214,7 @@ class OtherLanguagesTest {
       worker.awaitHandled(2);
 
       assertThat(worker.handled()).containsExactly("2 b (attempt 1)", "2 c (attempt 1)");
-      assertThat(client.admin().workGroups().listFailing(topic, "", 10))
+      assertThat(client.admin().workGroups().listJobs(topic, "", JobFilter.JOB_FILTER_FAILING, 10))
           .singleElement()
           .asString()
           .containsIgnoringCase("utf-8");

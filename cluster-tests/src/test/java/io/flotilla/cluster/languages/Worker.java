@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.collect.Lists;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,16 +24,17 @@ final class Worker implements AutoCloseable {
   private final StringBuilder printed = new StringBuilder();
 
   Worker(Project project, String server, String topic) throws IOException {
-    this(project, "worker", server, topic, GROUP);
+    this(project, "consumer", server, topic, GROUP);
   }
 
-  /** Runs this program instead, in this group. */
-  Worker(Project project, String program, String server, String topic, String group)
+  /** Runs this program instead, with these further arguments. */
+  Worker(Project project, String program, String server, String topic, String... more)
       throws IOException {
     this.topic = topic;
     log = Files.createTempFile(project.folder(), "worker", ".log");
     process =
-        new ProcessBuilder(project.command(program, server, topic, group))
+        new ProcessBuilder(
+                project.command(program, Lists.asList(server, topic, more).toArray(String[]::new)))
             .directory(project.folder().toFile())
             .redirectError(log.toFile())
             .start();
@@ -57,6 +59,11 @@ final class Worker implements AutoCloseable {
     await()
         .atMost(SOON)
         .untilAsserted(() -> assertThat(handled()).as(log()).hasSizeGreaterThanOrEqualTo(events));
+  }
+
+  /** Waits until a call has failed. */
+  void awaitRetry() {
+    await().atMost(SOON).untilAsserted(() -> assertThat(log()).contains("trying again"));
   }
 
   String log() throws IOException {

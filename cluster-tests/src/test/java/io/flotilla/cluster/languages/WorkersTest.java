@@ -6,11 +6,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
+import io.flotilla.cluster.harness.FaultProxy;
 import io.flotilla.cluster.harness.TestCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
@@ -19,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The example workers keep running when nodes fail. */
+/** The example consumers, workers and producers keep running when nodes fail. */
 @Tag("campaign")
 class WorkersTest {
   private static final int EVENTS_A_NODE = 200;
@@ -119,6 +122,91 @@ class WorkersTest {
       awaitLastLine(workers, "joined group workers");
     } finally {
       workers.forEach(Worker::close);
+    }
+  }
+
+  @Test
+  void jobsRunOnceAndInTheOrderOfTheirKeysThroughCutConnectionsARestartAndAFrozenNode()
+      throws IOException {
+    cluster.awaitReady();
+    cluster.createTopic("jobs", 3);
+    List<Worker> workers = new ArrayList<>();
+    List<String> jobs = new ArrayList<>();
+    try (FaultProxy proxy = FaultProxy.to(cluster.node(1).clientPort());
+        FlotillaClient client = FlotillaClient.connect(cluster.servers());
+        Producer producer = client.producer()) {
+      for (Project project : projects) {
+        workers.add(
+            new Worker(
+                project,
+                "work",
+                "127.0.0.1:" + proxy.port(),
+                "jobs",
+                project.language().folderName()));
+      }
+      List<Runnable> faults =
+          List.of(
+              () -> {
+                proxy.cut();
+                workers.forEach(Worker::awaitRetry);
+                proxy.heal();
+              },
+              () -> {
+                cluster.terminate(1);
+                cluster.start(1);
+                cluster.awaitReady();
+              },
+              () -> cluster.pause(2),
+              () -> cluster.resume(2));
+      for (Runnable fault : faults) {
+        int before = jobs.size();
+        for (int i = before; i < before + EVENTS_A_NODE; i++) {
+          var unused = producer.publish("jobs", Event.of("k" + i % 10, "%04d".formatted(i)));
+          jobs.add("k%d %04d".formatted(i % 10, i));
+        }
+        workers.forEach(worker -> worker.awaitHandled(before + 1));
+        fault.run();
+      }
+      for (Worker worker : workers) { // A lost response delays its key by the lease time.
+        await().atMost(SOON.plusMinutes(2)).until(() -> worker.handled().size() >= jobs.size());
+        assertThat(
+                worker.handled().stream()
+                    .map(line -> line.substring(0, 7))
+                    .sorted(Comparator.comparing(line -> line.substring(0, 2))))
+            .containsExactlyElementsOf(jobs.stream().sorted().toList());
+      }
+    } finally {
+      cluster.resume(2);
+      workers.forEach(Worker::close);
+    }
+  }
+
+  @Test
+  void producersStoreTheirEventOnceThoughItsOnlyNodeHangsAndRestarts() throws IOException {
+    cluster.awaitReady();
+    List<Worker> producers = new ArrayList<>();
+    try (FlotillaClient client = FlotillaClient.connect(cluster.servers())) {
+      client.admin().createTopic(NewTopic.of("once", 1).withReplicationFactor(1));
+      int node = cluster.awaitLeader("once", 0);
+      cluster.pause(node);
+      try {
+        for (Project project : projects) {
+          producers.add(
+              new Worker(project, "publish", cluster.server(node % 3 + 1), "once", "key", "value"));
+        }
+        producers.forEach(Worker::awaitRetry);
+      } finally {
+        cluster.resume(node);
+      }
+      cluster.restart(node);
+
+      assertThat(producers).allMatch(one -> one.awaitEnd() == 0);
+      cluster.awaitReady();
+      assertThat(cluster.flotilla("subscribe", "once", "--from=earliest", "--until-end").lines())
+          .filteredOn(line -> line.contains("value"))
+          .hasSize(3);
+    } finally {
+      producers.forEach(Worker::close);
     }
   }
 

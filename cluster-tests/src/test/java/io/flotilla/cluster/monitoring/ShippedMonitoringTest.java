@@ -126,7 +126,7 @@ class ShippedMonitoringTest {
         .get("panels")
         .forEach(one -> (one.get("type").asText().equals("row") ? rows : panels).add(one));
     assertThat(rows).hasSize(7);
-    assertThat(panels).hasSize(24);
+    assertThat(panels).hasSize(26);
     assertThat(panels)
         .allSatisfy(panel -> assertThat(panel.get("description").asText()).isNotEmpty());
   }
@@ -154,7 +154,7 @@ class ShippedMonitoringTest {
   @Test
   void theRunbookHasAnAnswerUnderEachHeading() throws IOException {
     String[] parts = Files.readString(DOCS.resolve("operating/alerts.md")).split("\n## ", -1);
-    assertThat(parts).hasSize(24);
+    assertThat(parts).hasSize(26);
     for (int i = 1; i < parts.length; i++) {
       assertThat(parts[i]).contains("**Means**:", "**Look at**:", "**Do**:");
     }

@@ -19,28 +19,27 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /** A worker of the Java client. From time to time it is closed, and replaced by a new one. */
 final class JavaWorker extends Client implements WorkListener {
-  private static final Duration SHORT_LEASE = Duration.ofSeconds(2);
+  private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
 
-  /** One in so many attempts hangs, if this worker's do. */
-  private static final int HANGING = 40;
+  /** One in so many attempts takes seconds, so that its lease is extended. */
+  private static final int HANGING = 60;
 
   private final Jobs jobs;
   private final String name;
-  private final boolean hangs;
+
   private final FlotillaClient client;
   private final WorkOptions options;
   private final Map<ReceivedEvent, Attempt> attempts =
       Collections.synchronizedMap(new IdentityHashMap<>());
 
   /**
-   * @param hangs some attempts outlast their leases, which are short. Otherwise leases are so long
-   *     that the group is stuck if the cluster overlooks one
+   * @param hangs whether the attempts that take seconds exceed its timeout
    */
   JavaWorker(TestCluster cluster, Jobs jobs, String name, boolean hangs, long seed) {
     super(cluster, name, seed, 0);
     this.jobs = jobs;
     this.name = name;
-    this.hangs = hangs;
+
     this.client = cluster.login().client();
     WorkOptions usual =
         WorkOptions.of(jobs.group, jobs.topic)
@@ -50,7 +49,7 @@ final class JavaWorker extends Client implements WorkListener {
             .minBackoff(Jobs.BACKOFF)
             .maxBackoff(Jobs.BACKOFF)
             .deadLetterTopic(jobs.deadLetterTopic);
-    this.options = hangs ? usual.lease(SHORT_LEASE) : usual;
+    this.options = hangs ? usual.timeout(SHORT_TIMEOUT) : usual;
   }
 
   @Override
@@ -75,8 +74,8 @@ final class JavaWorker extends Client implements WorkListener {
     Attempt attempt = jobs.begin(name, stored, event.deliveryAttempt());
     attempts.put(event, attempt);
     ThreadLocalRandom dice = ThreadLocalRandom.current();
-    // An interrupt ends the pause. The answer then comes after the lease has ended.
-    pause(hangs && dice.nextInt(HANGING) == 0 ? 2 * SHORT_LEASE.toMillis() : dice.nextInt(100));
+    // An interrupt ends the pause.
+    pause(dice.nextInt(HANGING) == 0 ? 2 * SHORT_TIMEOUT.toMillis() : dice.nextInt(100));
     if (!attempt.end()) {
       throw NackException.retry("it fails on purpose");
     }

@@ -47,6 +47,7 @@ final class Jobs {
     boolean end() {
       boolean fails =
           event.value().hashCode() % POISON == 0
+              || Thread.currentThread().isInterrupted()
               || ThreadLocalRandom.current().nextInt(UNLUCKY) == 0;
       endedNanos = System.nanoTime();
       answer = fails ? Answer.NACK : Answer.ACK;

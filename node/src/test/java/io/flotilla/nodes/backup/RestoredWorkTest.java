@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.bucket.FaultyBucket;
 import io.flotilla.nodes.work.StubWorker;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.PartitionOffset;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
@@ -15,15 +16,16 @@ import io.flotilla.proto.v1.CommitResult;
 import io.flotilla.proto.v1.ConsumerGroup;
 import io.flotilla.proto.v1.DeleteGroupRequest;
 import io.flotilla.proto.v1.DescribeGroupRequest;
-import io.flotilla.proto.v1.FailingSelection;
 import io.flotilla.proto.v1.GroupAdminServiceGrpc;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.GroupPartition;
-import io.flotilla.proto.v1.JoinWork;
-import io.flotilla.proto.v1.LeasedEvent;
-import io.flotilla.proto.v1.ListFailingRequest;
+import io.flotilla.proto.v1.Job;
+import io.flotilla.proto.v1.JobFilter;
+import io.flotilla.proto.v1.JobSelection;
+import io.flotilla.proto.v1.ListJobsRequest;
 import io.flotilla.proto.v1.Nack;
 import io.flotilla.proto.v1.PromoteClusterRequest;
+import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.RestoreTopicRequest;
 import io.flotilla.proto.v1.SkipEventsRequest;
 import io.flotilla.proto.v1.TopicSettings;
@@ -79,6 +81,10 @@ class RestoredWorkTest {
   void forgetAll() {
     bucket.heal();
     source.clear();
+    // A coordinator learns of deleted topics later, and would change the next test's backup.
+    var unused =
+        GroupAdminServiceGrpc.newBlockingStub(source.channel())
+            .deleteGroup(DeleteGroupRequest.newBuilder().setGroup(group).build());
     target.clear();
     bucket.close();
   }
@@ -95,10 +101,10 @@ class RestoredWorkTest {
   private StubWorker worker(BackedCluster cluster, String deadLetterTopic) {
     return new StubWorker(
         cluster.channel(),
-        JoinWork.newBuilder()
+        ReceiveRequest.newBuilder()
             .setGroup(group)
             .addTopics("orders")
-            .setConcurrency(10)
+            .setMaxJobs(10)
             .setDeadLetterTopic(deadLetterTopic));
   }
 
@@ -118,8 +124,12 @@ class RestoredWorkTest {
 
   private List<String> failing(BackedCluster cluster) {
     return WorkServiceGrpc.newBlockingStub(cluster.channel())
-        .listFailing(ListFailingRequest.newBuilder().setGroup(group).build())
-        .getEventsList()
+        .listJobs(
+            ListJobsRequest.newBuilder()
+                .setGroup(group)
+                .setFilter(JobFilter.JOB_FILTER_FAILING)
+                .build())
+        .getJobsList()
         .stream()
         .map(one -> one.getOffset() + " " + one.getState() + " " + one.getReason())
         .toList();
@@ -127,7 +137,7 @@ class RestoredWorkTest {
 
   private long skipTheFirst(BackedCluster cluster) {
     var first =
-        FailingSelection.newBuilder().setTopic("orders").addEvents(PartitionOffset.newBuilder());
+        JobSelection.newBuilder().setTopic("orders").addEvents(PartitionOffset.newBuilder());
     return WorkServiceGrpc.newBlockingStub(cluster.channel())
         .skipEvents(SkipEventsRequest.newBuilder().setGroup(group).setSelection(first).build())
         .getChangedEvents();
@@ -144,12 +154,18 @@ class RestoredWorkTest {
     StubWorker worker = worker(source, "dead");
     worker.nack(worker.next("c1"), giveUp());
     worker.next("d1");
-    eventually(() -> progress(source), now -> now.getWork().getDeadLetteredEvents() == 1);
+    awaitDeadLetter(worker);
     return worker;
   }
 
+  private void awaitDeadLetter(StubWorker worker) {
+    StubWorker.until(
+        () ->
+            worker.values().size() == 2 && progress(source).getWork().getDeadLetteredEvents() == 1);
+  }
+
   private void assertGoesOn(BackedCluster cluster) {
-    assertThat(failing(cluster)).containsExactly("0 FAILING_STATE_PARKED no such card");
+    assertThat(failing(cluster)).containsExactly("0 JOB_STATE_PARKED no such card");
     assertThat(progress(cluster).getWork().getDeadLetteredEvents()).isEqualTo(1);
     assertThat(cluster.values("dead")).containsExactly("0=c1");
     assertThat(describe(cluster).getWork()).isTrue();
@@ -170,14 +186,15 @@ class RestoredWorkTest {
       source.now();
       List<Path> manifests = files(url, "m-");
       worker.release(worker.events().get(1));
-      LeasedEvent again = worker.next("d1");
+      Job again = worker.next("d1");
       source.now();
       assertThat(files(url, "m-")).as("leases are not saved").isEqualTo(manifests);
 
       source.stop();
       worker.ack(again);
+      target.restore(clusterAt(url));
+      assertThat(worker(target, "").ack(again)).isEqualTo(ErrorReason.ERROR_REASON_RECEIPT_INVALID);
     }
-    target.restore(clusterAt(url));
 
     assertGoesOn(target);
   }
@@ -187,7 +204,8 @@ class RestoredWorkTest {
     source.start(url, WEEK);
     try (StubWorker worker = workOutOfOrder()) {
       source.delete("orders");
-      worker.awaitExpired(worker.events().get(1));
+      assertThat(worker.ack(worker.events().get(1)))
+          .isEqualTo(ErrorReason.ERROR_REASON_RECEIPT_INVALID);
     }
     source.restore(RestoreTopicRequest.newBuilder().setTopic("orders"));
 
@@ -224,7 +242,7 @@ class RestoredWorkTest {
     publish(source, "a1", "a2", "b1");
     try (StubWorker worker = worker(source, "")) {
       worker.nack(worker.next("a1"), giveUp());
-      LeasedEvent open = worker.next("b1");
+      Job open = worker.next("b1");
       source.now();
       String id = target.restore(clusterAt(url).setFollow(true)).getId();
       eventually(() -> target.restore(id), standby -> standby.getCheckedUnixMs() > 0);
@@ -233,7 +251,7 @@ class RestoredWorkTest {
     publish(source, "c1", "d1");
     try (StubWorker worker = worker(source, "dead")) {
       worker.nack(worker.next("c1"), giveUp());
-      eventually(() -> progress(source), now -> now.getWork().getDeadLetteredEvents() == 1);
+      awaitDeadLetter(worker);
       worker.release(worker.next("d1"));
       source.now();
       target.backup().promoteCluster(PromoteClusterRequest.getDefaultInstance());
@@ -251,14 +269,15 @@ class RestoredWorkTest {
     bucket.fail((kind, name) -> kind == FaultyBucket.Kind.GET && name.contains("/s-"));
 
     try (StubWorker worker = worker(source, "")) {
+      worker.receive();
       eventually(() -> progress(source), now -> now.getWork().getObstacle().contains("offset 0"));
-      assertThat(worker.events()).isEmpty();
+      assertThat(worker.values()).isEmpty();
       assertThat(failing(source)).isEmpty();
       bucket.heal();
 
       worker.ack(worker.next("a1"));
       worker.ack(worker.next("a2"));
-      assertThat(worker.events()).extracting(LeasedEvent::getDeliveryAttempt).containsOnly(1);
+      assertThat(worker.events()).extracting(Job::getDeliveryAttempt).containsOnly(1);
     }
   }
 }

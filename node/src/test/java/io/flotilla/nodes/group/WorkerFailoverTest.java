@@ -35,9 +35,6 @@ class WorkerFailoverTest extends ClusterFixture {
   private static final int KEYS = 100;
   private static final int EACH = 10;
 
-  /** Nodes in one process share the processors, so a resume may take long. */
-  private static final Duration SESSION = Duration.ofSeconds(20);
-
   private final Map<String, Queue<Integer>> done = new ConcurrentHashMap<>();
   private final CountDownLatch allBusy = new CountDownLatch(WORKERS);
   private final Semaphore permits = new Semaphore(KEYS * EACH / 2);
@@ -53,10 +50,7 @@ class WorkerFailoverTest extends ClusterFixture {
   void fiftyWorkersOnThreePartitionsKeepEachKeysOrderAcrossRetriesAndAKilledLeader() {
     Topic topic = create(3, 3).getTopic();
     int leader = leader(topic, 0);
-    WorkOptions options =
-        WorkOptions.of("fifty", topic.getName())
-            .minBackoff(Duration.ofMillis(5))
-            .sessionTimeout(SESSION);
+    WorkOptions options = WorkOptions.of("fifty", topic.getName()).minBackoff(Duration.ofMillis(5));
     try (FlotillaClient near = clientOf(leader);
         FlotillaClient far = clientOf(leader % 3 + 1)) {
       List<RunningWorker> workers =
@@ -110,7 +104,7 @@ class WorkerFailoverTest extends ClusterFixture {
     publish(1, topic, 0, "long");
     Queue<ReceivedEvent> begun = new ConcurrentLinkedQueue<>();
     CountDownLatch finish = new CountDownLatch(1);
-    WorkOptions options = WorkOptions.of("long", topic.getName()).sessionTimeout(SESSION);
+    WorkOptions options = WorkOptions.of("long", topic.getName());
     try (FlotillaClient client = clientOf(1);
         var running =
             new RunningWorker(

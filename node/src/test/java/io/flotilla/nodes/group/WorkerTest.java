@@ -14,7 +14,10 @@ import io.flotilla.client.WorkOptions;
 import io.flotilla.client.Worker;
 import io.flotilla.nodes.fixture.ClusterFixture;
 import io.flotilla.nodes.fixture.LocalCluster;
+import io.flotilla.nodes.work.StubWorker;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.v1.JobFilter;
+import io.flotilla.proto.v1.ReceiveRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -159,7 +162,7 @@ class WorkerTest extends ClusterFixture {
     }
 
     try (var next = new RunningWorker(client, once, this::note)) {
-      soon(() -> assertThat(calls).containsExactly("a1#1", "interrupted", "a1#2"));
+      soon(() -> assertThat(calls).containsExactly("a1#1", "interrupted", "a1#1"));
     }
   }
 
@@ -174,27 +177,66 @@ class WorkerTest extends ClusterFixture {
   }
 
   @Test
-  void anExpiredLeaseInterruptsItsHandlerBeforeItsKeyGoesOn() {
+  void aHandlerIsInterruptedAtItsTimeoutBeforeItsKeyGoesOn() {
     publish("a1", "a2");
-    WorkOptions brief = options.concurrency(5).lease(Duration.ofMillis(700));
+    WorkOptions brief = options.concurrency(5).timeout(Duration.ofMillis(700));
     try (var running = new RunningWorker(client, brief, this::hang)) {
       soon(() -> assertThat(running.acknowledged).containsExactly("a1", "a2"));
       assertThat(calls).startsWith("a1#1", "interrupted", "a1#2");
-      assertThat(running.expired).contains("a1");
     }
   }
 
   @Test
-  void aRemovedWorkerInterruptsItsHandlerAndJoinsAgain() {
+  void aRefusedExtensionInterruptsItsHandler() {
     publish("a1", "a2");
     try (var running = new RunningWorker(client, options.concurrency(5), this::hang)) {
       soon(() -> assertThat(calls).hasSize(1));
-      String member = client.admin().describeGroup(group).members().get(0).memberId();
-      cluster.flotilla(0, "group", "remove-member", group, member);
+      cluster.flotilla(0, "group", "retry", group, topic, "0@0", "--end-lease");
 
       soon(() -> assertThat(running.acknowledged).containsExactly("a1", "a2"));
       assertThat(calls).containsExactly("a1#1", "interrupted", "a1#2", "a2#1");
+      assertThat(running.expired).containsExactly("a1");
     }
+  }
+
+  @Test
+  void aWorkerRunsAtFullConcurrencyAfterItsJobsHaveOutlivedTwoCrashes() {
+    try (Producer producer = client.producer()) {
+      for (int i = 0; i < 200; i++) {
+        var unused = producer.publish(topic, Event.of("key-" + i, "job"));
+      }
+    }
+    var asking =
+        ReceiveRequest.newBuilder()
+            .setGroup(group)
+            .addTopics(topic)
+            .setMaxJobs(100)
+            .setLeaseMs(100);
+    for (int i = 0; i < 2; i++) {
+      new StubWorker(cluster.channel(1), asking).next();
+      soon(
+          () ->
+              assertThat(
+                      client
+                          .admin()
+                          .workGroups()
+                          .listJobs(group, "", JobFilter.JOB_FILTER_RUNNING, 1))
+                  .isEmpty());
+    }
+    CountDownLatch allRun = new CountDownLatch(100);
+
+    try (var running =
+        new RunningWorker(
+            client,
+            options.concurrency(100),
+            event -> {
+              allRun.countDown();
+              allRun.await();
+              note(event);
+            })) {
+      soon(() -> assertThat(running.acknowledged).hasSize(200));
+    }
+    assertThat(calls).filteredOn("job#3"::equals).hasSize(100);
   }
 
   @Test
@@ -214,8 +256,8 @@ class WorkerTest extends ClusterFixture {
   }
 
   @Test
-  void aRejectedJoinEndsTheWorker() {
-    assertRejected(options.deadLetterTopic("nowhere"), ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND);
+  void aRejectedCallEndsTheWorker() {
+
     publish("a1");
     try (var ordered = new RunningWorker(client, options, this::note)) {
       soon(() -> assertThat(calls).hasSize(1));
@@ -255,7 +297,7 @@ class WorkerTest extends ClusterFixture {
             "@1: attempt 1 failed with exit code 1; it will be retried",
             "é " + topic + "-0@1 é2 2",
             "1 event acknowledged, 2 attempts failed");
-    assertThat(cluster.flotilla(0, "group", "failing", group)).contains("parked", "declined");
+    assertThat(cluster.flotilla(0, "group", "jobs", group)).contains("parked", "declined");
   }
 
   @Test
@@ -273,12 +315,12 @@ class WorkerTest extends ClusterFixture {
   }
 
   @Test
-  void aCommandWhoseLeaseExpiresIsKilledWithItsChildren() {
+  void aCommandThatTakesTooLongIsKilledWithItsChildren() {
     publish("a1");
 
-    String said = work(0, "--max 1 --lease 500ms", "sh", "-c", "sleep 600 & echo $!; wait");
+    String said = work(0, "--max 1 --job-timeout 500ms", "sh", "-c", "sleep 600 & echo $!; wait");
 
-    assertThat(said).contains("1 lease expired");
+    assertThat(said).contains("--job-timeout is 500ms", "1 attempt failed");
     Path child = Path.of("/proc", said.lines().findFirst().orElseThrow(), "cwd");
     soon(() -> assertThat(Files.exists(child)).isFalse());
   }

@@ -25,7 +25,7 @@ import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.FetchResponse;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
-import io.flotilla.proto.v1.JoinWork;
+import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.SubscribeRequest;
 import io.flotilla.proto.v1.SubscribeResponse;
 import io.grpc.Channel;
@@ -164,7 +164,7 @@ class StableOffsetTest {
 
   @Test
   void aWorkerMissesNothing() {
-    var join = JoinWork.newBuilder().setGroup(topic).addTopics(topic).setConcurrency(10);
+    var join = ReceiveRequest.newBuilder().setGroup(topic).addTopics(topic).setMaxJobs(10);
     try (StubWorker worker = new StubWorker(channel(true), join)) {
       stopsAndContinues(worker::values);
     }

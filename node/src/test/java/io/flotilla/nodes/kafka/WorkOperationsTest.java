@@ -12,8 +12,7 @@ import io.flotilla.client.WorkOptions;
 import io.flotilla.client.Worker;
 import io.flotilla.node.config.FreePorts;
 import io.flotilla.nodes.work.StubWorker;
-import io.flotilla.proto.v1.JoinWork;
-import io.flotilla.proto.v1.WorkResponse;
+import io.flotilla.proto.v1.ReceiveRequest;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -120,7 +119,7 @@ class WorkOperationsTest {
   @Test
   void aParkedEventIsShownAndRetriedAndSkipped() {
     try (Worker worker = parked("mail")) {
-      assertThat(run(0, "group failing mail"))
+      assertThat(run(0, "group jobs mail"))
           .containsPattern("mail +0@0 +anna +1 +parked +no such .*address")
           .doesNotContain("\033");
       assertThat(run(0, "group list")).containsPattern("mail +work +stable +1");
@@ -143,7 +142,7 @@ class WorkOperationsTest {
           .contains("skipped 1 event", "Not changed: 1 event");
       awaitOpen("mail", 0, 0);
       assertThat(run(0, "group describe mail")).contains("has caught up", "1 skipped");
-      assertThat(run(0, "group failing mail")).contains("no event of mail is failing");
+      assertThat(run(0, "group jobs mail")).contains("no event of mail is failing");
     }
   }
 
@@ -157,7 +156,7 @@ class WorkOperationsTest {
 
     assertThat(run(0, "work long --group long --max 2 -- true")).contains("1 event acknowledged");
 
-    assertThat(run(0, "group failing long")).containsPattern("parked +its key has 200000 bytes");
+    assertThat(run(0, "group jobs long")).containsPattern("parked +its key has 200000 bytes");
   }
 
   @Test
@@ -174,7 +173,7 @@ class WorkOperationsTest {
       awaitOpen("wide", 2, 1);
     }
 
-    assertThat(run(0, "group failing wide")).containsPattern("anna .*parked .*1001 headers");
+    assertThat(run(0, "group jobs wide")).containsPattern("anna .*parked .*1001 headers");
   }
 
   @Test
@@ -187,13 +186,12 @@ class WorkOperationsTest {
         var unused = producer.send(new ProducerRecord<>("packed", "key-" + i, "v".repeat(1_000)));
       }
     }
-    var join = JoinWork.newBuilder().setGroup("packed").addTopics("packed").setConcurrency(400);
+    var join = ReceiveRequest.newBuilder().setGroup("packed").addTopics("packed").setMaxJobs(400);
 
     try (StubWorker worker = new StubWorker(cluster.nodes.channel(1), join)) {
-      StubWorker.until(() -> worker.events().size() == 400);
+      worker.next(); // The node learns the size of the jobs.
 
-      assertThat(worker.responses.seen().stream().filter(WorkResponse::hasDelivery).count())
-          .isLessThan(10);
+      assertThat(worker.receive().getJobsCount()).isEqualTo(400);
     }
   }
 

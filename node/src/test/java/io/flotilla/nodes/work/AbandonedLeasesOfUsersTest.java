@@ -12,7 +12,9 @@ import io.flotilla.client.Producer;
 import io.flotilla.nodes.fixture.SecuredNodes;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
-import io.flotilla.proto.v1.JoinWork;
+import io.flotilla.proto.v1.JobFilter;
+import io.flotilla.proto.v1.ReceiveRequest;
+import io.flotilla.proto.v1.SettleRequest;
 import io.flotilla.proto.v1.WorkServiceGrpc;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,28 +49,34 @@ class AbandonedLeasesOfUsersTest {
               new AccessRule(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, "eve*", false));
       String eve = admin.access().createUser("eve", List.of(), rules);
       for (int i = 0; i < GROUPS; i++) {
-        abandon(nodes, eve, join("eve-" + i).setSessionTimeoutMs(3_600_000), 20 * PARTITIONS);
+        abandon(nodes, eve, asking("eve-" + i).setLeaseMs(3_600_000), 20 * PARTITIONS);
       }
       await().pollDelay(Duration.ofSeconds(3)).until(() -> true); // The node looks meanwhile.
 
-      abandon(nodes, nodes.adminToken(), join("billing"), 1);
+      abandon(nodes, nodes.adminToken(), asking("billing").setLeaseMs(3_000), 1);
 
       await()
           .atMost(Duration.ofSeconds(15))
           .untilAsserted(
               () ->
-                  assertThat(admin.admin().workGroups().listFailing("billing", "", 9)).hasSize(1));
+                  assertThat(
+                          admin
+                              .admin()
+                              .workGroups()
+                              .listJobs("billing", "", JobFilter.JOB_FILTER_FAILING, 9))
+                      .hasSize(1));
     }
   }
 
-  private static JoinWork.Builder join(String group) {
-    return JoinWork.newBuilder().setGroup(group).addTopics("jobs");
+  private static ReceiveRequest.Builder asking(String group) {
+    return ReceiveRequest.newBuilder().setGroup(group).addTopics("jobs");
   }
 
-  private static void abandon(SecuredNodes nodes, String token, JoinWork.Builder join, int events) {
+  private static void abandon(
+      SecuredNodes nodes, String token, ReceiveRequest.Builder asking, int events) {
     var stub = SecuredNodes.with(token, WorkServiceGrpc.newBlockingStub(nodes.channel(1)));
-    StubWorker worker = new StubWorker(stub.getChannel(), join.setConcurrency(events));
-    until(() -> worker.events().size() == events);
-    worker.crash();
+    StubWorker worker = new StubWorker(stub.getChannel(), asking.setMaxJobs(events));
+    until(() -> worker.values().size() == events);
+    worker.settle(SettleRequest.newBuilder().setStopping(true));
   }
 }

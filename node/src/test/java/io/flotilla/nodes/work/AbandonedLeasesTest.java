@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.nodes.fixture.ClusterFixture;
-import io.flotilla.proto.v1.JoinWork;
+import io.flotilla.proto.v1.ReceiveRequest;
+import io.flotilla.proto.v1.SettleRequest;
 import io.flotilla.proto.v1.Topic;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
@@ -16,7 +17,7 @@ import javax.management.ObjectName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Workers that take leases and disconnect leave a bounded number of dispatchers behind. */
+/** Workers that take leases and stop leave a bounded number of dispatchers behind. */
 @Tag("campaign")
 class AbandonedLeasesTest extends ClusterFixture {
   private static final int PARTITIONS = 40;
@@ -29,16 +30,16 @@ class AbandonedLeasesTest extends ClusterFixture {
     for (int i = 0; i < PARTITIONS; i++) {
       publish(1, topic, i, "job");
     }
-    JoinWork.Builder join =
-        JoinWork.newBuilder()
+    ReceiveRequest.Builder asking =
+        ReceiveRequest.newBuilder()
             .addTopics(topic.getName())
-            .setConcurrency(PARTITIONS)
-            .setSessionTimeoutMs(3_600_000);
+            .setMaxJobs(PARTITIONS)
+            .setLeaseMs(3_600_000);
     StubWorker last = null;
     for (int i = 0; i < GROUPS; i++) {
-      StubWorker worker = new StubWorker(cluster.channel(1), join.setGroup("group-" + i));
-      until(() -> worker.events().size() == PARTITIONS);
-      worker.crash();
+      StubWorker worker = new StubWorker(cluster.channel(1), asking.setGroup("group-" + i));
+      until(() -> worker.values().size() == PARTITIONS);
+      worker.settle(SettleRequest.newBuilder().setStopping(true));
       last = worker;
     }
 
@@ -47,9 +48,7 @@ class AbandonedLeasesTest extends ClusterFixture {
         .atMost(Duration.ofSeconds(20))
         .untilAsserted(() -> assertThat(dispatchers()).isBetween(1, 3 * UNATTENDED_MAX));
 
-    join.setSessionToken(last.joined().getSessionToken()).setResumeCount(1);
-    last.events().forEach(event -> join.addInProgress(event.getAckId()));
-    try (StubWorker resumed = new StubWorker(cluster.channel(2), join)) {
+    try (StubWorker resumed = new StubWorker(cluster.channel(2), asking)) {
       assertThat(last.events().stream().map(resumed::ack)).containsOnly(WorkFixture.OK);
     }
   }

@@ -3,132 +3,129 @@ package io.flotilla.nodes.work;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.flotilla.nodes.fixture.Responses;
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
 import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.proto.v1.AckIdList;
-import io.flotilla.proto.v1.AckResult;
-import io.flotilla.proto.v1.JoinWork;
-import io.flotilla.proto.v1.Joined;
-import io.flotilla.proto.v1.LeasedEvent;
+import io.flotilla.proto.types.v1.Failure;
+import io.flotilla.proto.v1.Job;
 import io.flotilla.proto.v1.Nack;
-import io.flotilla.proto.v1.WorkRequest;
-import io.flotilla.proto.v1.WorkResponse;
+import io.flotilla.proto.v1.ReceiveRequest;
+import io.flotilla.proto.v1.ReceiveResponse;
+import io.flotilla.proto.v1.SettleRequest;
+import io.flotilla.proto.v1.SettleResponse;
 import io.flotilla.proto.v1.WorkServiceGrpc;
 import io.grpc.Channel;
-import io.grpc.stub.StreamObserver;
+import io.grpc.Status;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
 
-/** A worker on the generated stub. The test takes each event, and answers it. */
+/** A worker on the generated stub. The test takes each job, and answers it. One thread. */
 public final class StubWorker implements AutoCloseable {
   private static final Duration SOON = Duration.ofSeconds(30);
+  private static final AtomicInteger NAMES = new AtomicInteger();
 
-  public final Responses<WorkRequest, WorkResponse> responses = new Responses<>();
-  private final StreamObserver<WorkRequest> requests;
+  public final String name = "stub-" + NAMES.incrementAndGet();
+  private final Channel node;
+  private final ReceiveRequest request;
+  private final List<Job> events = new ArrayList<>();
   private int taken;
 
-  public StubWorker(Channel node, JoinWork.Builder join) {
-    requests = WorkServiceGrpc.newStub(node).work(responses);
-    requests.onNext(WorkRequest.newBuilder().setJoin(join).build());
+  public StubWorker(Channel node, ReceiveRequest.Builder request) {
+    this.node = node;
+    this.request = request.clone().setWorker(name).setWaitMs(100).build();
   }
 
   /** Waits until something is true. */
   public static void until(Callable<Boolean> condition) {
-    await().pollInterval(Duration.ofMillis(2)).atMost(SOON).until(condition);
+    await().pollInSameThread().pollInterval(Duration.ofMillis(2)).atMost(SOON).until(condition);
   }
 
-  public Joined joined() {
-    assertThat(responses.await(1)).as("%s", responses.rejection()).isNotEmpty();
-    return responses.seen().get(0).getJoined();
+  private WorkServiceGrpc.WorkServiceBlockingStub stub() {
+    return WorkServiceGrpc.newBlockingStub(node).withDeadlineAfter(SOON);
   }
 
-  /** All events that were delivered so far. */
-  public List<LeasedEvent> events() {
-    return responses.seen().stream()
-        .flatMap(one -> one.getDelivery().getEventsList().stream())
-        .toList();
+  /** Makes one call, which waits only briefly. Repeats it after UNAVAILABLE, as workers must. */
+  public ReceiveResponse receive() {
+    ReceiveResponse response =
+        await()
+            .pollInSameThread()
+            .pollDelay(Duration.ZERO)
+            .atMost(SOON)
+            .ignoreExceptionsMatching(
+                e -> Status.fromThrowable(e).getCode() == Status.Code.UNAVAILABLE)
+            .until(() -> stub().receive(request), any -> true);
+    events.addAll(response.getJobsList());
+    return response;
   }
 
+  /** All jobs that were delivered so far. */
+  public List<Job> events() {
+    return events;
+  }
+
+  /** Their values, after one more call. */
   public List<String> values() {
-    return events().stream().map(StubWorker::value).toList();
+    receive();
+    return events.stream().map(StubWorker::value).toList();
   }
 
-  public static String value(LeasedEvent event) {
-    return event.getReceived().getEvent().getValue().toStringUtf8();
+  public static String value(Job job) {
+    return job.getReceived().getEvent().getValue().toStringUtf8();
   }
 
-  public LeasedEvent next() {
-    until(() -> events().size() > taken || responses.rejection() != null);
-    assertThat(responses.rejection()).isNull();
-    return events().get(taken++);
+  public Job next() {
+    until(() -> events.size() > taken || receive().getJobsCount() > 0);
+    return events.get(taken++);
   }
 
-  /** The next event, which must have this value. */
-  public LeasedEvent next(String value) {
-    LeasedEvent event = next();
-    assertThat(value(event)).isEqualTo(value);
-    return event;
+  /** The next job, which must have this value. */
+  public Job next(String value) {
+    Job job = next();
+    assertThat(value(job)).isEqualTo(value);
+    return job;
   }
 
-  public void awaitExpired(LeasedEvent event) {
-    until(() -> hasExpired(event));
+  /** The answers return the reason of their refusal. */
+  public ErrorReason ack(Job job) {
+    return ack(job.getReceipt());
   }
 
-  public boolean hasExpired(LeasedEvent event) {
-    return responses.seen().stream()
-        .anyMatch(one -> one.getExpired().getAckIdsList().contains(event.getAckId()));
+  public ErrorReason ack(String receipt) {
+    return settle(SettleRequest.newBuilder().addAck(receipt));
   }
 
-  /** The answers return the reason of their result. */
-  public ErrorReason ack(LeasedEvent event) {
-    return ack(event.getAckId());
+  public ErrorReason extend(Job job) {
+    return settle(SettleRequest.newBuilder().addExtend(job.getReceipt()));
   }
 
-  public ErrorReason ack(String id) {
-    return answer(id, WorkRequest.newBuilder().setAck(AckIdList.newBuilder().addAckIds(id)));
+  public ErrorReason release(Job job) {
+    return settle(SettleRequest.newBuilder().addRelease(job.getReceipt()));
   }
 
-  public ErrorReason release(LeasedEvent event) {
-    var ids = AckIdList.newBuilder().addAckIds(event.getAckId());
-    return answer(event.getAckId(), WorkRequest.newBuilder().setRelease(ids));
+  public ErrorReason nack(Job job, String reason) {
+    return nack(job, Nack.newBuilder().setReason(reason));
   }
 
-  public ErrorReason nack(LeasedEvent event, String reason) {
-    return nack(event, Nack.newBuilder().setReason(reason));
+  public ErrorReason nack(Job job, Nack.Builder nack) {
+    return settle(SettleRequest.newBuilder().addNack(nack.setReceipt(job.getReceipt())));
   }
 
-  public ErrorReason nack(LeasedEvent event, Nack.Builder nack) {
-    return answer(
-        event.getAckId(), WorkRequest.newBuilder().setNack(nack.addAckIds(event.getAckId())));
+  public ErrorReason settle(SettleRequest.Builder answers) {
+    SettleResponse response =
+        stub().settle(answers.setGroup(request.getGroup()).setWorker(name).build());
+    return Iterables.getFirst(response.getRefusedMap().values(), Failure.getDefaultInstance())
+        .getReason();
   }
 
-  private ErrorReason answer(String id, WorkRequest.Builder request) {
-    int before = results(id).size();
-    requests.onNext(request.build());
-    until(() -> results(id).size() > before);
-    return results(id).get(before).getFailure().getReason();
-  }
-
-  private List<AckResult> results(String id) {
-    return responses.seen().stream()
-        .map(WorkResponse::getResult)
-        .filter(one -> one.getAckIdsList().contains(id))
-        .toList();
-  }
-
-  /** Ends the stream without leaving the group. */
-  public void crash() {
-    responses.cancel();
-    responses.awaitEnd();
-  }
-
-  /** Leaves the group. */
+  /** Releases what it still has, and says that it stops. */
   @Override
   public void close() {
-    if (responses.rejection() == null) {
-      requests.onCompleted();
-      responses.awaitEnd();
-    }
+    settle(
+        SettleRequest.newBuilder()
+            .addAllRelease(Lists.transform(events, Job::getReceipt))
+            .setStopping(true));
   }
 }

@@ -7,14 +7,15 @@ import io.flotilla.nodes.fixture.ClusterFixture;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.PartitionOffset;
 import io.flotilla.proto.v1.DescribeGroupRequest;
-import io.flotilla.proto.v1.FailingEvent;
-import io.flotilla.proto.v1.FailingSelection;
 import io.flotilla.proto.v1.GroupAdminServiceGrpc;
 import io.flotilla.proto.v1.GroupPartition;
-import io.flotilla.proto.v1.JoinWork;
-import io.flotilla.proto.v1.ListFailingRequest;
+import io.flotilla.proto.v1.JobFilter;
+import io.flotilla.proto.v1.JobSelection;
+import io.flotilla.proto.v1.ListJobsRequest;
 import io.flotilla.proto.v1.Nack;
+import io.flotilla.proto.v1.OpenJob;
 import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.RetryEventsRequest;
 import io.flotilla.proto.v1.SkipEventsRequest;
 import io.flotilla.proto.v1.Topic;
@@ -46,13 +47,13 @@ abstract class WorkFixture extends ClusterFixture {
     assertThat(producer(1).publish(request.build()).getPositionsList()).hasSize(values.length);
   }
 
-  JoinWork.Builder join() {
-    return JoinWork.newBuilder().setGroup(group).addTopics(topic.getName()).setConcurrency(10);
+  ReceiveRequest.Builder asking() {
+    return ReceiveRequest.newBuilder().setGroup(group).addTopics(topic.getName()).setMaxJobs(10);
   }
 
   /** A worker on a node that does not lead the partition. */
-  StubWorker worker(JoinWork.Builder join) {
-    return new StubWorker(cluster.channel(stranger(topic, 0)), join);
+  StubWorker worker(ReceiveRequest.Builder asking) {
+    return new StubWorker(cluster.channel(stranger(topic, 0)), asking);
   }
 
   static WorkServiceGrpc.WorkServiceBlockingStub work() {
@@ -65,10 +66,18 @@ abstract class WorkFixture extends ClusterFixture {
         .withDeadlineAfter(20, TimeUnit.SECONDS);
   }
 
-  List<FailingEvent> failing() {
+  List<OpenJob> failing() {
+    return jobs(JobFilter.JOB_FILTER_FAILING);
+  }
+
+  List<OpenJob> jobs(JobFilter filter) {
     return work()
-        .listFailing(ListFailingRequest.newBuilder().setGroup(group).build())
-        .getEventsList();
+        .listJobs(ListJobsRequest.newBuilder().setGroup(group).setFilter(filter).build())
+        .getJobsList();
+  }
+
+  void awaitNoLeases() {
+    StubWorker.until(() -> progress().getWork().getLeasedEvents() == 0);
   }
 
   GroupPartition progress() {
@@ -78,19 +87,19 @@ abstract class WorkFixture extends ClusterFixture {
         .getPartitions(0);
   }
 
-  FailingSelection.Builder offset(long offset) {
-    return FailingSelection.newBuilder()
+  JobSelection.Builder offset(long offset) {
+    return JobSelection.newBuilder()
         .setTopic(topic.getName())
         .addEvents(PartitionOffset.newBuilder().setOffset(offset));
   }
 
-  long retry(FailingSelection.Builder events) {
+  long retry(JobSelection.Builder events) {
     return work()
         .retryEvents(RetryEventsRequest.newBuilder().setGroup(group).setSelection(events).build())
         .getChangedEvents();
   }
 
-  long skip(FailingSelection.Builder events) {
+  long skip(JobSelection.Builder events) {
     return work()
         .skipEvents(SkipEventsRequest.newBuilder().setGroup(group).setSelection(events).build())
         .getChangedEvents();

@@ -3,9 +3,6 @@ package io.flotilla.nodes.work;
 import static io.flotilla.nodes.work.StubWorker.until;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_GROUP_KIND;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
-import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_LEASE_EXPIRED;
-import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_POLICY_VIOLATION;
-import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.nodes.fixture.RaftGroupMoves;
@@ -17,19 +14,22 @@ import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.DeleteGroupRequest;
 import io.flotilla.proto.v1.DeleteTopicRequest;
-import io.flotilla.proto.v1.FailingEvent;
-import io.flotilla.proto.v1.FailingSelection;
-import io.flotilla.proto.v1.FailingState;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
-import io.flotilla.proto.v1.JoinWork;
-import io.flotilla.proto.v1.LeasedEvent;
-import io.flotilla.proto.v1.ListFailingRequest;
-import io.flotilla.proto.v1.ListFailingResponse;
-import io.flotilla.proto.v1.MoveLeaderRequest;
+import io.flotilla.proto.v1.Job;
+import io.flotilla.proto.v1.JobSelection;
+import io.flotilla.proto.v1.JobState;
+import io.flotilla.proto.v1.ListJobsRequest;
+import io.flotilla.proto.v1.ListJobsResponse;
+import io.flotilla.proto.v1.Nack;
+import io.flotilla.proto.v1.OpenJob;
+import io.flotilla.proto.v1.ReceiveRequest;
+import io.flotilla.proto.v1.RetryEventsRequest;
+import io.flotilla.proto.v1.SettleRequest;
 import io.flotilla.proto.v1.Topic;
 import io.flotilla.proto.v1.TrimPartitionRequest;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -40,8 +40,8 @@ class WorkProtocolTest extends WorkFixture {
   @Test
   void aKeysEventsComeOneAtATimeWhileOtherKeysGoOn() {
     publishKeyed("a1", "a2", "b1", "a3");
-    try (StubWorker worker = worker(join())) {
-      LeasedEvent first = worker.next("a1");
+    try (StubWorker worker = worker(asking())) {
+      Job first = worker.next("a1");
       assertThat(worker.ack(worker.next("b1"))).isEqualTo(OK);
       assertThat(progress().getLagEvents()).isEqualTo(3);
       assertThat(worker.values()).containsExactly("a1", "b1");
@@ -58,8 +58,8 @@ class WorkProtocolTest extends WorkFixture {
   void theBacklogOfOneKeyStopsNoOtherAndKeepsItsOrder() {
     publishKeyed(IntStream.range(0, 120).mapToObj(i -> "hot" + i).toArray(String[]::new));
     publishKeyed("cold1");
-    try (StubWorker worker = worker(join())) {
-      LeasedEvent hot = worker.next("hot0");
+    try (StubWorker worker = worker(asking())) {
+      Job hot = worker.next("hot0");
       worker.ack(worker.next("cold1"));
       for (int i = 1; i < 120; i++) {
         worker.ack(hot);
@@ -71,25 +71,27 @@ class WorkProtocolTest extends WorkFixture {
   @Test
   void anEventThatKeepsFailingIsParkedUntilAnOperatorRetriesOrSkipsIt() {
     publishKeyed("a1", "a2");
-    try (StubWorker worker = worker(join().setMaxAttempts(2).setMinBackoffMs(300))) {
-      LeasedEvent first = worker.next("a1");
+    try (StubWorker worker = worker(asking().setMaxAttempts(2).setMinBackoffMs(300))) {
+      Job first = worker.next("a1");
       long failed = System.nanoTime();
       worker.nack(first, "declined");
-      LeasedEvent second = worker.next("a1");
+      Job second = worker.next("a1");
       assertThat(Duration.ofNanos(System.nanoTime() - failed))
           .isGreaterThan(Duration.ofMillis(290));
       assertThat(second.getDeliveryAttempt()).isEqualTo(2);
       assertThat(skip(offset(0))).as("it is leased").isZero();
       worker.nack(second, "declined again");
 
-      FailingEvent parked = failing().get(0);
-      assertThat(parked.getState()).isEqualTo(FailingState.FAILING_STATE_PARKED);
+      OpenJob parked = failing().get(0);
+      assertThat(parked.getState()).isEqualTo(JobState.JOB_STATE_PARKED);
       assertThat(parked.getKey().toStringUtf8()).isEqualTo("a");
       assertThat(parked.getReason()).isEqualTo("declined again");
       assertThat(progress().getWork().getParkedEvents()).isEqualTo(1);
       assertThat(progress().getLagMs()).as("only a parked key waits").isZero();
+      assertThat(progress().getWork().getReadyEvents()).isZero();
 
-      assertThat(retry(FailingSelection.newBuilder().setAllParked(true))).isEqualTo(1);
+      assertThat(retry(JobSelection.newBuilder().setAllParked(true))).isEqualTo(1);
+      assertThat(progress().getWork().getReadyEvents()).isEqualTo(1);
       worker.nack(worker.next("a1"), giveUp());
       assertThat(skip(offset(0))).isEqualTo(1);
       worker.ack(worker.next("a2"));
@@ -101,81 +103,16 @@ class WorkProtocolTest extends WorkFixture {
   @Test
   void failingEventsAreListedInPages() {
     publishKeyed("a1", "b1", "c1");
-    try (StubWorker worker = worker(join())) {
+    try (StubWorker worker = worker(asking())) {
       IntStream.range(0, 3).forEach(i -> worker.nack(worker.next(), giveUp()));
     }
-    var request = ListFailingRequest.newBuilder().setGroup(group).setPageSize(2);
-    ListFailingResponse first = work().listFailing(request.build());
-    ListFailingResponse last =
-        work().listFailing(request.setPageToken(first.getNextPageToken()).build());
+    var request = ListJobsRequest.newBuilder().setGroup(group).setPageSize(2);
+    ListJobsResponse first = work().listJobs(request.build());
+    ListJobsResponse last = work().listJobs(request.setPageToken(first.getNextPageToken()).build());
 
-    assertThat(first.getEventsList()).extracting(FailingEvent::getOffset).containsExactly(0L, 1L);
-    assertThat(last.getEventsList()).extracting(FailingEvent::getOffset).containsExactly(2L);
+    assertThat(first.getJobsList()).extracting(OpenJob::getOffset).containsExactly(0L, 1L);
+    assertThat(last.getJobsList()).extracting(OpenJob::getOffset).containsExactly(2L);
     assertThat(last.getNextPageToken()).isEmpty();
-  }
-
-  @Test
-  void anAnswerChangesOnlyTheLeaseThatItNames() {
-    publishKeyed("a1");
-    try (StubWorker worker = worker(join())) {
-      LeasedEvent first = worker.next("a1");
-      assertThat(worker.release(first)).isEqualTo(OK);
-      LeasedEvent second = worker.next("a1");
-      assertThat(second.getDeliveryAttempt()).isEqualTo(1);
-
-      assertThat(worker.ack(first)).isEqualTo(ERROR_REASON_LEASE_EXPIRED);
-      assertThat(worker.nack(first, giveUp())).isEqualTo(ERROR_REASON_LEASE_EXPIRED);
-      assertThat(worker.ack("no ack id")).isEqualTo(ERROR_REASON_INVALID_ARGUMENT);
-      assertThat(worker.ack("A".repeat(48))).isEqualTo(ERROR_REASON_LEASE_EXPIRED);
-      try (StubWorker other = worker(join())) {
-        assertThat(other.ack(second)).isEqualTo(ERROR_REASON_LEASE_EXPIRED);
-      }
-      assertThat(progress().getLagEvents()).isEqualTo(1);
-
-      assertThat(worker.ack(second)).isEqualTo(OK);
-      assertThat(worker.ack(second)).as("it is settled").isEqualTo(OK);
-    }
-  }
-
-  @Test
-  void aWorkerGetsNothingOfAKeyUntilItHasAnsweredItsExpiredLease() {
-    publishKeyed("a1", "a2");
-    try (StubWorker slow = worker(join().setLeaseMs(100))) {
-      LeasedEvent expired = slow.next("a1");
-      slow.awaitExpired(expired);
-      try (StubWorker other = worker(join())) {
-        LeasedEvent again = other.next("a1");
-        assertThat(again.getDeliveryAttempt()).isEqualTo(2);
-        assertThat(slow.values()).containsExactly("a1");
-        assertThat(slow.ack(expired)).isEqualTo(ERROR_REASON_LEASE_EXPIRED);
-      }
-      assertThat(slow.next("a1").getDeliveryAttempt()).isEqualTo(3);
-    }
-  }
-
-  @Test
-  void leasesOutlastTheStreamAndTheLeader() {
-    publishKeyed("a1", "b1", "a2");
-    StubWorker before = worker(join().setSessionTimeoutMs(60_000));
-    LeasedEvent kept = before.next("a1");
-    before.next("b1");
-    before.crash();
-    var move =
-        MoveLeaderRequest.newBuilder().setTopic(topic.getName()).setNodeId(stranger(topic, 0));
-    assertThat(admin(1).moveLeader(move.build()).isInitialized()).isTrue();
-
-    var resume =
-        join()
-            .setSessionToken(before.joined().getSessionToken())
-            .setResumeCount(1)
-            .setSessionTimeoutMs(60_000);
-    try (StubWorker after =
-        new StubWorker(cluster.channel(leader(topic, 0)), resume.addInProgress(kept.getAckId()))) {
-      assertThat(after.joined().getResumed()).isTrue();
-      assertThat(after.next("b1").getDeliveryAttempt()).as("it was not named").isEqualTo(1);
-      assertThat(after.ack(kept)).isEqualTo(OK);
-      after.next("a2");
-    }
   }
 
   @Test
@@ -184,8 +121,8 @@ class WorkProtocolTest extends WorkFixture {
     topic =
         admin(1).createTopic(single.setPartitions(1).setReplicationFactor(1).build()).getTopic();
     publishKeyed("a1", "b1", "c1", "a2", "b2");
-    try (StubWorker worker = worker(join())) {
-      LeasedEvent leased = worker.next("a1");
+    try (StubWorker worker = worker(asking())) {
+      Job leased = worker.next("a1");
       worker.nack(worker.next("b1"), giveUp());
       worker.ack(worker.next("c1"));
 
@@ -196,39 +133,15 @@ class WorkProtocolTest extends WorkFixture {
 
       assertThat(worker.ack(leased)).isEqualTo(OK);
       worker.next("a2");
-      assertThat(failing()).extracting(FailingEvent::getOffset).containsExactly(1L);
+      assertThat(failing()).extracting(OpenJob::getOffset).containsExactly(1L);
     }
-  }
-
-  @Test
-  void onlyTheEventThatCrashesItsWorkersIsParked() {
-    publishKeyed("poison1", "good1");
-    JoinWork.Builder join = join().setSessionTimeoutMs(100).setMaxAttempts(1);
-    for (int i = 0; i < 2; i++) {
-      StubWorker worker = worker(join);
-      until(() -> worker.events().size() == 2);
-      worker.crash();
-      until(() -> progress().getWork().getLeasedEvents() == 0);
-    }
-    StubWorker alone = worker(join);
-    alone.next("poison1");
-    alone.crash();
-
-    try (StubWorker last = worker(join)) {
-      last.ack(last.next("good1"));
-      until(() -> progress().getWork().getParkedEvents() == 1);
-    }
-    assertThat(alone.values()).containsExactly("poison1");
-    assertThat(failing())
-        .singleElement()
-        .satisfies(one -> assertThat(one.getReason()).contains("stopped responding"));
   }
 
   @Test
   void retentionSettlesOpenEventsButALeaseStillBlocksItsKey() {
     publishKeyed("a1", "b1", "a2", "b2");
-    try (StubWorker worker = worker(join())) {
-      LeasedEvent leased = worker.next("a1");
+    try (StubWorker worker = worker(asking())) {
+      Job leased = worker.next("a1");
       worker.nack(worker.next("b1"), giveUp());
       var trim = TrimPartitionRequest.newBuilder().setTopic(topic.getName()).setBeforeOffset(2);
       assertThat(admin(1).trimPartition(trim.build()).getLogStartOffset()).isEqualTo(2);
@@ -246,7 +159,7 @@ class WorkProtocolTest extends WorkFixture {
   void aDeadLetterIsCopiedWithItsOriginAndThenItsKeyGoesOn() {
     Topic letters = create(1, 1).getTopic();
     publishKeyed("a1", "a2");
-    try (StubWorker worker = worker(join().setDeadLetterTopic(letters.getName()))) {
+    try (StubWorker worker = worker(asking().setDeadLetterTopic(letters.getName()))) {
       worker.nack(worker.next("a1"), giveUp());
       worker.next("a2");
     }
@@ -269,18 +182,71 @@ class WorkProtocolTest extends WorkFixture {
   }
 
   @Test
+  void aDeadLetterIsSentBackOnceAndRunsAfterItsKeysRunningJob() {
+    Topic letters = create(1, 1).getTopic();
+    publish(1, letters, 0, "no dead letter");
+    publishKeyed("a0", "a1", "a2");
+    String[] redrive = {"group", "redrive", group, "--from", letters.getName()};
+    try (StubWorker worker = worker(asking().setDeadLetterTopic(letters.getName()))) {
+      worker.nack(worker.next("a0"), giveUp());
+      Job failed = worker.next("a1");
+      worker.nack(failed, giveUp());
+      Job running = worker.next("a2");
+      var unused =
+          admin(1)
+              .trimPartition(
+                  TrimPartitionRequest.newBuilder()
+                      .setTopic(topic.getName())
+                      .setBeforeOffset(1)
+                      .build());
+
+      assertThat(cluster.flotilla(1, redrive))
+          .contains("sent 1 event back", "1 event is no longer", "left out 1");
+      assertThat(worker.ack(failed)).isEqualTo(ErrorReason.ERROR_REASON_RECEIPT_INVALID);
+      assertThat(worker.values()).hasSize(3);
+      worker.release(running);
+      worker.ack(worker.next("a1"));
+      worker.ack(worker.next("a2"));
+
+      assertThat(cluster.flotilla(0, redrive)).contains("sent 0 events back");
+      assertThat(progress().getEndOffset()).as("nothing was published").isEqualTo(3);
+    }
+  }
+
+  @Test
+  void anEventWithAnotherTimeThanItsDeadLetterNamesIsNotRepeated() {
+    publishKeyed("a1");
+    try (StubWorker worker = worker(asking())) {
+      worker.ack(worker.next("a1"));
+      var retry =
+          RetryEventsRequest.newBuilder().setGroup(group).setSelection(offset(0).clearEvents());
+      retry.addReopenBuilder().setAppendTimeUnixMs(1);
+      var unused = work().retryEvents(retry.build());
+      publishKeyed("a2");
+
+      worker.next("a2");
+      assertThat(progress().getWork().getSupersededEvents()).isEqualTo(1);
+    }
+  }
+
+  @Test
   void anEventStaysParkedWhileItsDeadLetterTopicIsGone() {
     String letters = create(1, 1).getTopic().getName();
     publishKeyed("a1", "a2");
-    try (StubWorker worker = worker(join().setDeadLetterTopic(letters))) {
-      LeasedEvent event = worker.next("a1");
+    try (StubWorker worker = worker(asking().setDeadLetterTopic(letters))) {
+      Job event = worker.next("a1");
       var unused =
           admin(stranger(topic, 0))
               .deleteTopic(DeleteTopicRequest.newBuilder().setTopic(letters).build());
       worker.nack(event, giveUp());
-      until(() -> failing().get(0).getDeadLetterError().contains(letters));
-      assertThat(failing().get(0).getState()).isEqualTo(FailingState.FAILING_STATE_DEAD_LETTERING);
-      assertThat(worker.values()).containsExactly("a1");
+      publishKeyed("b1");
+      assertThat(worker.ack(worker.next("b1"))).isEqualTo(OK);
+      until(
+          () ->
+              worker.values().size() == 2
+                  && failing().get(0).getDeadLetterError().contains(letters));
+      assertThat(failing().get(0).getState()).isEqualTo(JobState.JOB_STATE_DEAD_LETTERING);
+      assertThat(worker.receive().getMissingTopics(0).getTopic()).isEqualTo(letters);
 
       assertThat(
               admin(1)
@@ -292,30 +258,90 @@ class WorkProtocolTest extends WorkFixture {
   }
 
   @Test
-  void aJoinThatCannotWorkIsRefused() {
+  void aCompactedTopicGetsNoDeadLetters() {
     var compacted = CreateTopicRequest.newBuilder().setTopic("compacted");
     compacted.getSettingsBuilder().setCleanup(Cleanup.CLEANUP_COMPACT);
     assertThat(admin(1).createTopic(compacted.build()).hasTopic()).isTrue();
+    publishKeyed("a1", "a2");
 
-    assertThat(refusal(join().setDeadLetterTopic("missing")))
-        .isEqualTo(ERROR_REASON_TOPIC_NOT_FOUND);
-    assertThat(refusal(join().setDeadLetterTopic("compacted")))
-        .isEqualTo(ERROR_REASON_POLICY_VIOLATION);
+    try (StubWorker worker = worker(asking().setDeadLetterTopic("compacted"))) {
+      worker.nack(worker.next("a1"), giveUp());
+      until(
+          () ->
+              worker.values().size() == 1
+                  && failing().get(0).getDeadLetterError().contains("cleanup=delete"));
+    }
+  }
+
+  @Test
+  void longReasonsKeepBothEndsAndMakePagesShorter() {
+    publish(1, topic, 0, Collections.nCopies(300, "job").toArray(String[]::new));
+    try (StubWorker worker = worker(asking().setMaxJobs(300))) {
+      SettleRequest.Builder nacks = SettleRequest.newBuilder();
+      Nack.Builder nack = giveUp().setReason("Traceback\n" + "ü".repeat(3_000) + "\nKeyError");
+      IntStream.range(0, 300)
+          .forEach(i -> nacks.addNack(nack.setReceipt(worker.next().getReceipt())));
+      assertThat(worker.settle(nacks)).isEqualTo(OK);
+    }
+    var request = ListJobsRequest.newBuilder().setGroup(group).setPageSize(1_000);
+    ListJobsResponse first = work().listJobs(request.build());
+    ListJobsResponse last = work().listJobs(request.setPageToken(first.getNextPageToken()).build());
+
+    assertThat(first.getJobs(0).getReason()).startsWith("Traceback\nü").endsWith("ü\nKeyError");
+    assertThat(first.getJobs(0).getReasonBytes().size()).isBetween(4_000, 4_096);
+    assertThat(first.getJobsCount() + last.getJobsCount()).isEqualTo(300);
+  }
+
+  @Test
+  void aPausedGroupFinishesItsJobsAndCanThenBeResetBesideItsWorkers() {
+    publishKeyed("a1", "a2");
+    String[] reset = {"group", "reset", group, "--topic", topic.getName(), "--to", "0", "--yes"};
+    try (StubWorker worker = worker(asking());
+        StubWorker later = worker(asking())) {
+      Job running = worker.next("a1");
+      assertThat(cluster.flotilla(1, reset)).contains(worker.name);
+
+      cluster.flotilla(0, "group", "pause", group);
+      assertThat(cluster.flotilla(1, reset)).contains("still run 1 job");
+      assertThat(worker.ack(running)).isEqualTo(OK);
+      assertThat(later.values()).isEmpty();
+      assertThat(cluster.flotilla(1, "explain", "group", group)).contains("is paused", "--resume");
+      cluster.flotilla(0, reset);
+      cluster.flotilla(0, "group", "pause", group, "--resume");
+
+      later.next("a1");
+      assertThat(worker.ack(running)).isEqualTo(ErrorReason.ERROR_REASON_RECEIPT_INVALID);
+      assertThat(progress().getLagEvents()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void aGroupCannotBeDeletedWhileAWorkerIsListed() {
+    StubWorker dead = worker(asking());
+    dead.receive();
+    assertThat(cluster.flotilla(1, "group", "delete", group, "--yes")).contains(dead.name);
+
+    cluster.flotilla(0, "group", "remove-member", group, dead.name);
+    cluster.flotilla(0, "group", "delete", group, "--yes");
+  }
+
+  @Test
+  void aCallThatCannotWorkIsRefused() {
     assertThat(
             Stream.of(
-                    join().addTopics("topic-*").setDeadLetterTopic("topic-dead"),
-                    join().setConcurrency(-1),
-                    join().setLeaseMs(99),
-                    join().setMinBackoffMs(2).setMaxBackoffMs(1),
-                    join().setSessionToken("without a count"),
-                    join().addInProgress("no ack id"),
-                    join().clearTopics())
+                    asking().addTopics("topic-*").setDeadLetterTopic("topic-dead"),
+                    asking().setMaxJobs(-1),
+                    asking().setLeaseMs(99),
+                    asking().setMinBackoffMs(2).setMaxBackoffMs(1),
+                    asking().setWaitMs(20_001),
+                    asking().setWorker("a\nb"),
+                    asking().clearTopics())
                 .map(this::refusal))
         .containsOnly(ERROR_REASON_INVALID_ARGUMENT);
   }
 
-  private ErrorReason refusal(JoinWork.Builder join) {
-    return worker(join).responses.reason();
+  private ErrorReason refusal(ReceiveRequest.Builder asking) {
+    return rejection(() -> work().receive(asking.build())).reason();
   }
 
   @Test
@@ -324,19 +350,17 @@ class WorkProtocolTest extends WorkFixture {
     assertThat(commit(1)).isEqualTo(OK);
     assertThat(rejection(this::failing).reason()).isEqualTo(ERROR_REASON_GROUP_KIND);
 
-    try (StubWorker worker = worker(join())) {
+    try (StubWorker worker = worker(asking())) {
       worker.nack(worker.next("a2"), giveUp());
-      assertThat(refusal(join().setUnordered(true))).isEqualTo(ERROR_REASON_GROUP_KIND);
+
       assertThat(commit(3)).isEqualTo(ERROR_REASON_GROUP_KIND);
     }
-    try (StubWorker unordered = worker(join().setUnordered(true))) {
-      unordered.next("a3");
-    }
+    assertThat(refusal(asking().setUnordered(true))).isEqualTo(ERROR_REASON_GROUP_KIND);
     assertThat(commit(3)).isEqualTo(ERROR_REASON_GROUP_KIND);
 
     var unused = groups().deleteGroup(DeleteGroupRequest.newBuilder().setGroup(group).build());
     assertThat(commit(0)).isEqualTo(OK);
-    try (StubWorker again = worker(join())) {
+    try (StubWorker again = worker(asking())) {
       again.ack(again.next("a1"));
       assertThat(again.next("a2").getDeliveryAttempt()).isEqualTo(1);
     }
@@ -355,7 +379,7 @@ class WorkProtocolTest extends WorkFixture {
   @Test
   void aResetForgetsWhatWasAckedAndParked() {
     publishKeyed("a1", "b1");
-    try (StubWorker worker = worker(join())) {
+    try (StubWorker worker = worker(asking())) {
       worker.nack(worker.next("a1"), giveUp());
       worker.ack(worker.next("b1"));
     }
@@ -363,7 +387,7 @@ class WorkProtocolTest extends WorkFixture {
     cluster.flotilla(0, "group", "reset", group, "--topic", topic.getName(), "--to", "0", "--yes");
 
     assertThat(failing()).isEmpty();
-    try (StubWorker worker = worker(join())) {
+    try (StubWorker worker = worker(asking())) {
       assertThat(worker.next("a1").getDeliveryAttempt()).isEqualTo(1);
       worker.next("b1");
     }
@@ -374,14 +398,14 @@ class WorkProtocolTest extends WorkFixture {
     publishKeyed("a1");
     // The end is taken at the time that the nodes agree on, which lags. A retry shows it has
     // passed.
-    try (StubWorker other = worker(join().setGroup(group + "-other").setMinBackoffMs(500))) {
+    try (StubWorker other = worker(asking().setGroup(group + "-other").setMinBackoffMs(500))) {
       other.nack(other.next("a1"), "not yet");
       other.ack(other.next("a1"));
     }
     String later = group + "-later";
     try (StubWorker worker =
-        worker(join().addTopics(later).setStart(from(StartFrom.START_FROM_LATEST)))) {
-      worker.joined();
+        worker(asking().addTopics(later).setStart(from(StartFrom.START_FROM_LATEST)))) {
+      assertThat(worker.receive().getMissingTopics(0).getTopic()).isEqualTo(later);
       publishKeyed("a2");
       worker.next("a2");
 

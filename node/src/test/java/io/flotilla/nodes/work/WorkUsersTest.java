@@ -2,6 +2,7 @@ package io.flotilla.nodes.work;
 
 import static io.flotilla.nodes.work.StubWorker.until;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.client.Access;
@@ -14,12 +15,13 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
-import io.flotilla.proto.v1.FailingEvent;
-import io.flotilla.proto.v1.JoinWork;
-import io.flotilla.proto.v1.LeasedEvent;
-import io.flotilla.proto.v1.ListFailingRequest;
+import io.flotilla.proto.v1.Job;
+import io.flotilla.proto.v1.JobFilter;
+import io.flotilla.proto.v1.ListJobsRequest;
+import io.flotilla.proto.v1.OpenJob;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.SkipEventsRequest;
 import io.flotilla.proto.v1.WorkServiceGrpc;
 import java.nio.file.Path;
@@ -43,7 +45,7 @@ class WorkUsersTest {
 
   @BeforeAll
   static void start() throws Exception {
-    nodes = SecuredNodes.of(1, folder, id -> Map.of("grpc.stream-silence-max", "100ms"));
+    nodes = SecuredNodes.of(1, folder, id -> Map.of());
     admin = nodes.admin();
     access = admin.access();
   }
@@ -87,18 +89,22 @@ class WorkUsersTest {
     return SecuredNodes.with(token, WorkServiceGrpc.newBlockingStub(nodes.channel(1)));
   }
 
-  private static StubWorker worker(String token, JoinWork.Builder join) {
-    return new StubWorker(work(token).getChannel(), join);
+  private static StubWorker worker(String token, ReceiveRequest.Builder asking) {
+    return new StubWorker(work(token).getChannel(), asking);
   }
 
-  private static JoinWork.Builder join(String name) {
-    return JoinWork.newBuilder().setGroup(name).addTopics(name + "*");
+  private static ReceiveRequest.Builder asking(String name) {
+    return ReceiveRequest.newBuilder().setGroup(name).addTopics(name + "*");
   }
 
-  private static List<FailingEvent> failing(String token, String group) {
+  private static List<OpenJob> failing(String token, String group) {
     return work(token)
-        .listFailing(ListFailingRequest.newBuilder().setGroup(group).build())
-        .getEventsList();
+        .listJobs(
+            ListJobsRequest.newBuilder()
+                .setGroup(group)
+                .setFilter(JobFilter.JOB_FILTER_FAILING)
+                .build())
+        .getJobsList();
   }
 
   @Test
@@ -106,10 +112,9 @@ class WorkUsersTest {
     fill("mails", 2);
     String token = user("mails");
     access.changeQuota("mails", Quota.NONE.withReadRate(TRICKLE));
-    try (StubWorker worker = worker(token, join("mails"))) {
+    try (StubWorker worker = worker(token, asking("mails"))) {
       assertThat(worker.ack(worker.next())).isEqualTo(WorkFixture.OK);
-      var unused = worker.responses.await(worker.responses.seen().size() + 2); // keepalives
-      assertThat(worker.events()).hasSize(1);
+      assertThat(worker.values()).hasSize(1);
 
       access.changeQuota("mails", Quota.NONE.withReadRate(0));
       assertThat(worker.next().getDeliveryAttempt()).isEqualTo(1);
@@ -122,10 +127,13 @@ class WorkUsersTest {
     fill("dead-bills", 0);
     String token = user("bills", topic(Operation.OPERATION_WRITE, "dead-bills", false));
     access.changeQuota("bills", Quota.NONE.withPublishRate(TRICKLE));
-    try (StubWorker worker = worker(token, join("bills").setDeadLetterTopic("dead-bills"))) {
+    try (StubWorker worker = worker(token, asking("bills").setDeadLetterTopic("dead-bills"))) {
       worker.nack(worker.next(), WorkFixture.giveUp());
       worker.nack(worker.next(), WorkFixture.giveUp());
-      until(() -> failing(token, "bills").get(0).getDeadLetterError().contains("quota"));
+      until(
+          () ->
+              worker.values().size() == 2
+                  && failing(token, "bills").get(0).getDeadLetterError().contains("quota"));
 
       access.changeQuota("bills", Quota.NONE.withPublishRate(0));
       assertThat(worker.next().getReceived().getOffset()).isEqualTo(2);
@@ -133,32 +141,65 @@ class WorkUsersTest {
   }
 
   @Test
-  void aWorkerThatLosesItsDeadLetterTopicMustJoinAgain() {
-    fill("taxes", 0);
+  void deadLettersWaitForThePermissionToWriteThem() {
+    fill("taxes", 2);
     fill("dead-taxes", 0);
-    AccessRule write = topic(Operation.OPERATION_WRITE, "dead-taxes", false);
-    String token = user("taxes", write);
-    JoinWork.Builder join = join("taxes").setDeadLetterTopic("dead-taxes");
-    StubWorker worker = worker(token, join);
-    worker.joined();
+    String token = user("taxes");
+    try (StubWorker worker = worker(token, asking("taxes").setDeadLetterTopic("dead-taxes"))) {
+      worker.nack(worker.next(), WorkFixture.giveUp());
+      until(
+          () ->
+              worker.values().size() == 1
+                  && failing(token, "taxes").get(0).getDeadLetterError().contains("write"));
 
-    access.changeRules("taxes", List.of(), List.of(write));
+      access.changeRules(
+          "taxes", List.of(topic(Operation.OPERATION_WRITE, "dead-taxes", false)), List.of());
+      assertThat(worker.next().getReceived().getOffset()).isEqualTo(1);
+    }
+  }
 
-    assertThat(worker.responses.reason()).isEqualTo(ErrorReason.ERROR_REASON_STREAM_ENDED);
-    assertThat(worker(token, join).responses.reason())
-        .isEqualTo(ErrorReason.ERROR_REASON_PERMISSION_DENIED);
+  @Test
+  void aReceiptIsOfNoUseToAnotherUser() {
+    fill("loans", 1);
+    try (StubWorker owner = worker(user("loans"), asking("loans"));
+        StubWorker other = worker(nodes.adminToken(), asking("loans"))) {
+      Job job = owner.next();
+
+      assertThat(other.ack(job)).isEqualTo(ErrorReason.ERROR_REASON_RECEIPT_INVALID);
+      assertThat(owner.extend(job)).isEqualTo(WorkFixture.OK);
+    }
+  }
+
+  @Test
+  void aWorkerOverItsRequestQuotaGetsTheCodeThatItRetriesAndCanStillSettle() {
+    fill("fines", 1);
+    String token = user("fines");
+    try (StubWorker worker = worker(token, asking("fines"))) {
+      Job job = worker.next();
+      access.changeQuota("fines", Quota.NONE.withRequestRate(1));
+
+      assertThatThrownBy(
+              () ->
+                  until(
+                      () ->
+                          work(token).receive(asking("fines").setWaitMs(1).build()).getJobsCount()
+                              > 0))
+          .hasMessageStartingWith("UNAVAILABLE")
+          .hasMessageContaining("quota");
+      assertThat(worker.ack(job)).isEqualTo(WorkFixture.OK);
+    }
   }
 
   @Test
   void aDeniedTopicOfAPatternIsNeitherDeliveredNorListedNorSkipped() {
     fill("jobs-secret", 1);
-    try (StubWorker trusted = worker(nodes.adminToken(), join("jobs"))) {
-      LeasedEvent secret = trusted.next();
+    try (StubWorker trusted = worker(nodes.adminToken(), asking("jobs"))) {
+      Job secret = trusted.next();
       fill("jobs-open", 1);
       String token = user("jobs", topic(Operation.OPERATION_READ, "jobs-secret", true));
-      try (StubWorker worker = worker(token, join("jobs"))) {
+      try (StubWorker worker = worker(token, asking("jobs"))) {
         assertThat(worker.next().getTopic()).isEqualTo("jobs-open");
-        assertThat(worker.ack(secret)).isEqualTo(ErrorReason.ERROR_REASON_LEASE_EXPIRED);
+        assertThat(worker.ack(secret)).isEqualTo(ErrorReason.ERROR_REASON_RECEIPT_INVALID);
         trusted.nack(secret, WorkFixture.giveUp());
 
         var all = SkipEventsRequest.newBuilder().setGroup("jobs");

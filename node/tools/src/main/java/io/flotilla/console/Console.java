@@ -8,8 +8,9 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.console.monitor.ClusterMonitor;
 import io.flotilla.console.monitor.ClusterView;
-import io.flotilla.console.page.FailingPage;
+import io.flotilla.console.page.JobsPage;
 import io.flotilla.console.page.Pages;
+import io.flotilla.console.page.SchedulePage;
 import io.flotilla.console.page.ServingNode;
 import io.flotilla.console.page.UsersPage;
 import io.flotilla.console.web.OriginCheck;
@@ -20,6 +21,7 @@ import io.flotilla.console.web.Responses.Problem;
 import io.flotilla.console.web.Rights;
 import io.flotilla.console.web.StaticFiles;
 import io.flotilla.console.web.Streams;
+import io.flotilla.proto.v1.JobFilter;
 import io.flotilla.sampler.ClusterSample;
 import io.flotilla.task.Slots;
 import io.flotilla.task.TaskThread;
@@ -260,7 +262,13 @@ public final class Console implements HttpHandler, AutoCloseable {
         "page",
         switch (name) {
           case "users" -> UsersPage.of(visitor.session().client.get().access(), params);
-          case "failing" -> FailingPage.of(visitor.session().client.get().admin(), params);
+          case "scheduled" -> SchedulePage.of(visitor.session().client.get().scheduler(), params);
+          case "failing" ->
+              JobsPage.of(
+                  visitor.session().client.get().admin(), params, JobFilter.JOB_FILTER_FAILING);
+          case "running" ->
+              JobsPage.of(
+                  visitor.session().client.get().admin(), params, JobFilter.JOB_FILTER_RUNNING);
           default -> new Pages(new ClusterView(monitor, visitor.rights())).page(name, params);
         });
     Responses.send(exchange, response);

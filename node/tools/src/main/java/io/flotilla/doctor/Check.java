@@ -91,7 +91,7 @@ public enum Check {
   EVENTS_PARKED(
       "EventsParked",
       true,
-      "flotilla group failing GROUP says why: fix the cause, then flotilla group retry;"
+      "flotilla group jobs GROUP says why: fix the cause, then flotilla group retry;"
           + " or flotilla group skip"),
   EVENTS_EXPIRING(
       "EventsExpiring",

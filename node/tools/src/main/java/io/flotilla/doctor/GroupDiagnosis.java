@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class GroupDiagnosis {
   /** A group's state in a few words. Those of partitions are ordered from worst to best. */
   public enum Standing {
+    PAUSED,
     NO_MEMBERS,
     STUCK,
     UNKNOWN,
@@ -85,7 +86,7 @@ public final class GroupDiagnosis {
   }
 
   public Standing standing() {
-    return GroupCheck.hasNoMembers(group)
+    return GroupCheck.hasNoMembers(group) && group.state() != State.PAUSED
         ? Standing.NO_MEMBERS
         : lags.stream()
             .map(GroupDiagnosis::standing)
@@ -97,6 +98,7 @@ public final class GroupDiagnosis {
     Standing moving = lag.isSmall() ? Standing.UP_TO_DATE : Standing.CATCHING_UP;
     return switch (lag.status()) {
       case UNKNOWN -> Standing.UNKNOWN;
+      case PAUSED -> Standing.PAUSED;
       case NO_MEMBERS -> Standing.NO_MEMBERS;
       case NOT_COMMITTING, OWNER_LOST, OBSTRUCTED -> Standing.STUCK;
       case FAILING -> Standing.FAILING;
@@ -148,6 +150,7 @@ public final class GroupDiagnosis {
             + DisplayFormat.span(worst.lag());
     return switch (status) {
       case UNKNOWN -> "its leader did not report its offsets: " + worst.now().problem();
+      case PAUSED -> "the group is paused" + (events == 0 ? "" : "; " + waiting);
       case NO_MEMBERS -> "the group has no members; " + waiting;
       case OWNER_LOST ->
           owner(worst) + " has lost its connection; " + waiting + " until its session expires";
@@ -234,11 +237,12 @@ public final class GroupDiagnosis {
     return switch (status) {
       case UNKNOWN -> "flotilla doctor --partition " + lag.name();
       case OBSTRUCTED ->
-          "at a limit, retry or skip failing events: flotilla group failing "
+          "at a limit, retry or skip failing events: flotilla group jobs "
               + name
               + "; otherwise: flotilla doctor --partition "
               + lag.name();
-      case FAILING -> "see why: flotilla group failing " + name;
+      case PAUSED -> "resume it: flotilla group pause " + name + " --resume";
+      case FAILING -> "see why: flotilla group jobs " + name;
       case PARKED -> "fix the cause, then: flotilla group retry " + name + " --all-parked";
       case NO_MEMBERS ->
           (group.isWork()

@@ -7,6 +7,7 @@ import java.util.Locale;
  */
 public enum LagStatus {
   UNKNOWN("GroupLagUnknown"),
+  PAUSED("GroupPaused"),
   OBSTRUCTED("WorkObstructed"),
   NO_MEMBERS("GroupWithoutMembers"),
   OWNER_LOST("OwnerLost"),

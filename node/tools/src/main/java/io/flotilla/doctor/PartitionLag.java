@@ -146,6 +146,9 @@ public record PartitionLag(
       Progress progress,
       @Nullable Duration catchUp) {
     WorkCounts work = counts == null ? NO_WORK : counts;
+    if (group.state() == GroupDescription.State.PAUSED) {
+      return LagStatus.PAUSED;
+    }
     if (progress.lagEvents() == 0) {
       return LagStatus.CAUGHT_UP;
     }

@@ -1,7 +1,7 @@
 package io.flotilla.doctor;
 
 import io.flotilla.client.TopicDescription;
-import io.flotilla.proto.v1.FailingEvent;
+import io.flotilla.proto.v1.OpenJob;
 import java.util.List;
 import java.util.Map;
 
@@ -12,7 +12,7 @@ import java.util.Map;
  * @param failing the first failing events of groups with parked events, by group. A group is
  *     missing if they were not listed
  */
-public record WorkEvidence(List<TopicDescription> topics, Map<String, List<FailingEvent>> failing) {
+public record WorkEvidence(List<TopicDescription> topics, Map<String, List<OpenJob>> failing) {
 
   /** A cluster without work groups. */
   public static final WorkEvidence NONE = new WorkEvidence(List.of(), Map.of());

@@ -58,6 +58,7 @@ final class GroupWire {
   private static State state(GroupState state) {
     return switch (state) {
       case GROUP_STATE_EMPTY -> State.EMPTY;
+      case GROUP_STATE_PAUSED -> State.PAUSED;
       case GROUP_STATE_STABLE -> State.STABLE;
       case GROUP_STATE_REBALANCING -> State.REBALANCING;
       case GROUP_STATE_UNSPECIFIED, UNRECOGNIZED -> State.UNKNOWN;

@@ -3,10 +3,12 @@ package io.flotilla.client.internal.admin;
 import io.flotilla.client.WorkGroups;
 import io.flotilla.client.internal.common.Arguments;
 import io.flotilla.client.internal.connection.UnaryCalls;
-import io.flotilla.proto.v1.FailingEvent;
-import io.flotilla.proto.v1.FailingSelection;
-import io.flotilla.proto.v1.ListFailingRequest;
-import io.flotilla.proto.v1.ListFailingResponse;
+import io.flotilla.proto.v1.JobFilter;
+import io.flotilla.proto.v1.JobSelection;
+import io.flotilla.proto.v1.ListJobsRequest;
+import io.flotilla.proto.v1.ListJobsResponse;
+import io.flotilla.proto.v1.OpenJob;
+import io.flotilla.proto.v1.PauseGroupRequest;
 import io.flotilla.proto.v1.RetryEventsRequest;
 import io.flotilla.proto.v1.SkipEventsRequest;
 import io.flotilla.proto.v1.WorkServiceGrpc;
@@ -22,29 +24,31 @@ record WorkGroupCalls(UnaryCalls unary, Duration timeout) implements WorkGroups 
   private static final int PAGE_SIZE = 1_000;
 
   @Override
-  public List<FailingEvent> listFailing(String group, String topic, int limit) {
+  public List<OpenJob> listJobs(String group, String topic, JobFilter filter, int limit) {
     Arguments.notNull("group", group);
     Arguments.notNull("topic", topic);
+    Arguments.notNull("filter", filter);
     Arguments.range("limit", limit, 1, Integer.MAX_VALUE);
-    List<FailingEvent> events = new ArrayList<>();
+    List<OpenJob> events = new ArrayList<>();
     String token = "";
     do {
-      ListFailingRequest request =
-          ListFailingRequest.newBuilder()
+      ListJobsRequest request =
+          ListJobsRequest.newBuilder()
               .setGroup(group)
               .setTopic(topic)
+              .setFilter(filter)
               .setPageSize(Math.min(PAGE_SIZE, limit - events.size()))
               .setPageToken(token)
               .build();
-      ListFailingResponse page = call(stub -> stub.listFailing(request), UnaryCalls.Repeat.READ);
-      events.addAll(page.getEventsList());
+      ListJobsResponse page = call(stub -> stub.listJobs(request), UnaryCalls.Repeat.READ);
+      events.addAll(page.getJobsList());
       token = page.getNextPageToken();
     } while (!token.isEmpty() && events.size() < limit);
     return events;
   }
 
   @Override
-  public long retry(String group, FailingSelection events) {
+  public long retry(String group, JobSelection events) {
     Arguments.notNull("group", group);
     Arguments.notNull("events", events);
     var request = RetryEventsRequest.newBuilder().setGroup(group).setSelection(events);
@@ -53,7 +57,7 @@ record WorkGroupCalls(UnaryCalls unary, Duration timeout) implements WorkGroups 
   }
 
   @Override
-  public long skip(String group, FailingSelection events) {
+  public long skip(String group, JobSelection events) {
     Arguments.notNull("group", group);
     Arguments.notNull("events", events);
     var request = SkipEventsRequest.newBuilder().setGroup(group).setSelection(events);
@@ -61,7 +65,30 @@ record WorkGroupCalls(UnaryCalls unary, Duration timeout) implements WorkGroups 
         .getChangedEvents();
   }
 
-  private <T> T call(Function<WorkServiceBlockingStub, T> request, UnaryCalls.Repeat repeat) {
+  @Override
+  public Redriven redrive(String group, String deadLetterTopic) {
+    Arguments.notNull("group", group);
+    Arguments.notNull("deadLetterTopic", deadLetterTopic);
+    return new Redrive(this, group, deadLetterTopic).run();
+  }
+
+  @Override
+  public void pause(String group) {
+    setPaused(group, true);
+  }
+
+  @Override
+  public void resume(String group) {
+    setPaused(group, false);
+  }
+
+  private void setPaused(String group, boolean paused) {
+    Arguments.notNull("group", group);
+    var request = PauseGroupRequest.newBuilder().setGroup(group).setPaused(paused).build();
+    var unused = call(stub -> stub.pauseGroup(request), UnaryCalls.Repeat.IDEMPOTENT);
+  }
+
+  <T> T call(Function<WorkServiceBlockingStub, T> request, UnaryCalls.Repeat repeat) {
     return unary.call(WorkServiceGrpc::newBlockingStub, request, repeat, timeout);
   }
 }

@@ -228,6 +228,12 @@ public final class Topology implements AutoCloseable {
     return ServerRoute.proxied(servers.any());
   }
 
+  /** The next node in turn, for a caller that this one has failed. */
+  public ServerRoute after(ServerRoute route) {
+    List<Address> all = servers.all();
+    return ServerRoute.proxied(all.get((all.indexOf(route.address()) + 1) % all.size()));
+  }
+
   /** The leader's current address, which may have changed since the leader was reported. */
   private Address address(Leader leader) {
     Address now = nodes.get(leader.nodeId());

@@ -6,7 +6,7 @@ import io.flotilla.client.Header;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.StoredBatch;
-import io.flotilla.proto.v1.LeasedEvent;
+import io.flotilla.proto.v1.Job;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +59,7 @@ public final class EventDecoder {
   }
 
   /** Decodes an event of a work group. */
-  public static ReceivedEvent leased(LeasedEvent leased) {
+  public static ReceivedEvent leased(Job leased) {
     var received = leased.getReceived();
     Event event = received.getEvent();
     return new ReceivedEvent(

@@ -2,16 +2,14 @@ package io.flotilla.client.internal.work;
 
 import io.flotilla.client.NackException;
 import io.flotilla.client.WorkOptions;
-import io.flotilla.proto.v1.AckIdList;
 import io.flotilla.proto.v1.Nack;
-import io.flotilla.proto.v1.WorkRequest;
+import io.flotilla.proto.v1.SettleRequest;
 import java.time.Duration;
-import java.util.List;
 
 /**
- * How a worker ends a lease. Equal answers share a request. Immutable.
+ * How a worker ends a lease. Immutable.
  *
- * @param nack the details of a nack, without ack ids
+ * @param nack the details of a nack, without its receipt
  */
 record Answer(Kind kind, Nack nack) {
 
@@ -24,8 +22,8 @@ record Answer(Kind kind, Nack nack) {
   static final Answer ACK = new Answer(Kind.ACK, Nack.getDefaultInstance());
   static final Answer RELEASE = new Answer(Kind.RELEASE, Nack.getDefaultInstance());
 
-  /** The cluster keeps no more of a reason. */
-  private static final int REASON_CHARS_MAX = 200;
+  /** The cluster keeps less than this of each end of a reason. */
+  private static final int REASON_END_CHARS = 2_100;
 
   /** The answer for a handler that has thrown this. */
   static Answer after(Throwable thrown) {
@@ -49,16 +47,19 @@ record Answer(Kind kind, Nack nack) {
   }
 
   private static Nack.Builder nack(String reason) {
+    int end = reason.length() - REASON_END_CHARS;
     return Nack.newBuilder()
-        .setReason(reason.substring(0, Math.min(reason.length(), REASON_CHARS_MAX)));
+        .setReason(
+            end > REASON_END_CHARS
+                ? reason.substring(0, REASON_END_CHARS) + reason.substring(end)
+                : reason);
   }
 
-  WorkRequest request(List<String> ackIds) {
-    WorkRequest.Builder request = WorkRequest.newBuilder();
-    return switch (kind) {
-      case ACK -> request.setAck(AckIdList.newBuilder().addAllAckIds(ackIds)).build();
-      case NACK -> request.setNack(nack.toBuilder().addAllAckIds(ackIds)).build();
-      case RELEASE -> request.setRelease(AckIdList.newBuilder().addAllAckIds(ackIds)).build();
-    };
+  void addTo(SettleRequest.Builder request, String receipt) {
+    switch (kind) {
+      case ACK -> request.addAck(receipt);
+      case NACK -> request.addNack(nack.toBuilder().setReceipt(receipt));
+      case RELEASE -> request.addRelease(receipt);
+    }
   }
 }

@@ -1,119 +1,147 @@
 package io.flotilla.client.internal.work;
 
+import io.flotilla.client.NackException;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.WorkOptions;
-import io.flotilla.proto.v1.WorkRequest;
+import io.flotilla.client.internal.common.Deadlines;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events of a worker, from their delivery until the result of their answer. Each one waits,
- * runs or is answered. Two events of a key never run at once. Guarded by the worker's monitor.
+ * The events of a worker, from their delivery until their handler has ended. Two events of a key
+ * never run at once. Guarded by the worker's monitor.
  */
 final class Leases {
-
-  /** The most ack ids in a request. */
-  private static final int IDS_MAX = 10_000;
+  /** The lease time. It is short, because others wait this long for the events of a dead worker. */
+  static final Duration TIME = Duration.ofSeconds(10);
 
   /** An event that has waited this long is released, so that another worker can begin it. */
   private static final long WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+
+  /** A handler that ignores the interrupt at its timeout keeps its key for this much longer. */
+  private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private record Key(String topic, int partition, ByteBuffer bytes) {}
 
   /** An event with its lease. */
   static final class Lease {
+    final String receipt;
     final ReceivedEvent event;
-    private final String ackId;
-    private final long deliveredNanos = System.nanoTime();
+
+    /**
+     * When the call was sent that got it, or last extended it. Its time has not started earlier.
+     */
+    long renewedNanos;
+
+    private long sinceNanos; // of its delivery, and then of its begin
     private @Nullable Key key; // null: it has no order
     private @Nullable Thread thread; // while it runs
-    private @Nullable Answer answer;
-    private boolean expired;
+    private boolean timedOut;
+    private boolean over; // answered or lost
 
-    Lease(String ackId, ReceivedEvent event) {
-      this.ackId = ackId;
+    Lease(String receipt, ReceivedEvent event, long askedNanos) {
+      this.receipt = receipt;
       this.event = event;
+      this.renewedNanos = askedNanos;
     }
   }
 
-  private final boolean ordered;
-  private final long waitNanos;
-  private final Map<String, Lease> all = new LinkedHashMap<>(); // oldest first
+  private final WorkOptions options;
+  private final BiConsumer<Lease, Answer> answers;
   private final ArrayDeque<Lease> waiting = new ArrayDeque<>();
+  private final Set<Lease> running = new LinkedHashSet<>();
   private final Set<Key> runningKeys = new HashSet<>();
-  private final Map<Answer, List<String>> unsent = new LinkedHashMap<>();
-  private int running;
   private boolean abandoned;
 
-  Leases(WorkOptions options) {
-    this.ordered = !options.unordered();
-    this.waitNanos = Math.min(WAIT_NANOS_MAX, options.lease().toNanos());
+  /**
+   * @param answers gets at most one answer for each lease
+   */
+  Leases(WorkOptions options, BiConsumer<Lease, Answer> answers) {
+    this.options = options;
+    this.answers = answers;
   }
 
-  void add(Lease lease) {
+  void add(Lease lease, long nowNanos) {
     byte[] key = lease.event.key();
-    if (ordered && key != null) { // A copy, because the handler may change the event's array.
+    if (!options.unordered() && key != null) { // A copy, because the handler may change the array.
       lease.key =
           new Key(lease.event.topic(), lease.event.partition(), ByteBuffer.wrap(key.clone()));
     }
-    all.put(lease.ackId, lease);
-    if (all.size() > IDS_MAX) { // A resume could not name it.
-      answer(lease, Answer.RELEASE);
-    } else {
-      waiting.add(lease);
-    }
+    lease.sinceNanos = nowNanos;
+    waiting.add(lease);
   }
 
   /** Gives the current thread the oldest event that may begin; null if there is none. */
-  @Nullable Lease begin() {
-    releaseOverdue();
+  @Nullable Lease begin(long nowNanos) {
     for (Iterator<Lease> each = waiting.iterator(); each.hasNext(); ) {
       Lease lease = each.next();
-      if (lease.key == null || runningKeys.add(lease.key)) {
+      if (nowNanos - lease.renewedNanos >= TIME.toNanos()) { // Another worker may have its key.
+        each.remove();
+        answer(lease, Answer.RELEASE);
+      } else if (lease.key == null || runningKeys.add(lease.key)) {
         each.remove();
         lease.thread = Thread.currentThread();
-        running++;
+        lease.sinceNanos = nowNanos;
+        running.add(lease);
         return lease;
       }
     }
     return null;
   }
 
-  /** The handler has ended. Its thread is not interrupted after this. */
+  /**
+   * The handler has ended. Its thread is not interrupted after this. A handler may swallow an
+   * interrupt, and return without having done its work. So after one, its own answer does not
+   * count.
+   */
   void end(Lease lease, Answer answer) {
     lease.thread = null;
-    running--;
+    running.remove(lease);
     runningKeys.remove(lease.key);
-    if (abandoned && answer.kind() == Answer.Kind.NACK) {
-      all.remove(lease.ackId); // Not the event's fault. Leaving ends the lease without a failure.
-    } else {
-      answer(lease, answer);
-    }
+    answer(lease, lease.timedOut ? tooSlow() : abandoned ? Answer.RELEASE : answer);
+  }
+
+  private Answer tooSlow() {
+    return Answer.after(
+        NackException.retry(
+            "it took longer than its timeout of " + Deadlines.text(options.timeout())));
   }
 
   private void answer(Lease lease, Answer answer) {
-    lease.answer = answer;
-    send(lease.ackId, answer);
+    if (!lease.over) {
+      lease.over = true;
+      answers.accept(lease, answer);
+    }
   }
 
-  private void send(String ackId, Answer answer) {
-    unsent.computeIfAbsent(answer, each -> new ArrayList<>()).add(ackId);
-  }
-
-  void releaseOverdue() {
-    long now = System.nanoTime();
-    while (!waiting.isEmpty() && now - waiting.getFirst().deliveredNanos >= waitNanos) {
+  /** Releases the events that have waited too long, and interrupts those that have run too long. */
+  void checkTimes(long nowNanos) {
+    while (!waiting.isEmpty() && nowNanos - waiting.getFirst().sinceNanos >= WAIT_NANOS_MAX) {
       answer(waiting.removeFirst(), Answer.RELEASE);
     }
+    for (Lease lease : running) {
+      long overNanos = nowNanos - lease.sinceNanos - options.timeout().toNanos();
+      if (overNanos >= 0 && !lease.timedOut) {
+        lease.timedOut = true;
+        interrupt(lease);
+      } else if (overNanos >= GRACE_NANOS) {
+        answer(lease, tooSlow());
+      }
+    }
+  }
+
+  private static void interrupt(Lease lease) {
+    Objects.requireNonNull(lease.thread).interrupt();
   }
 
   void releaseWaiting() {
@@ -124,96 +152,29 @@ final class Leases {
   /** Interrupts the running handlers, because the worker no longer waits for them. */
   void abandon() {
     abandoned = true;
-    for (Lease lease : all.values()) {
-      if (lease.thread != null) {
-        lease.thread.interrupt();
-      }
+    running.forEach(Leases::interrupt);
+  }
+
+  /** Its extension was refused. Returns whether that has interrupted its handler. */
+  static boolean lose(Lease lease) {
+    if (lease.over) {
+      return false;
     }
+    lease.over = true;
+    interrupt(lease);
+    return true;
   }
 
-  /** Releases those that wait, and interrupts those that run. Returns the latter. */
-  List<ReceivedEvent> expire(List<String> ackIds) {
-    List<ReceivedEvent> interrupted = new ArrayList<>();
-    for (String ackId : ackIds) {
-      Lease lease = all.get(ackId);
-      if (lease == null || lease.expired || lease.answer != null) {
-        continue;
-      }
-      lease.expired = true;
-      if (lease.thread == null) {
-        answer(lease, Answer.RELEASE);
-      } else {
-        lease.thread.interrupt();
-        interrupted.add(lease.event);
-      }
-    }
-    waiting.removeIf(lease -> lease.expired);
-    return interrupted;
+  /** The leases that must be extended from time to time. */
+  List<Lease> inUse() {
+    return running.stream().filter(lease -> !lease.over).toList();
   }
 
-  /**
-   * Forgets an event whose answer has a result. Returns it if the listener must hear of that: if an
-   * ack was accepted, or if its rejection is the first sign that the lease has expired.
-   */
-  @Nullable ReceivedEvent result(String ackId, boolean accepted) {
-    Lease lease = all.get(ackId);
-    if (lease == null || lease.answer == null) {
-      return null;
-    }
-    all.remove(ackId);
-    return lease.answer.kind() == Answer.Kind.ACK && (accepted || !lease.expired)
-        ? lease.event
-        : null;
-  }
-
-  /** The ack ids without a result. */
-  List<String> inProgress() {
-    return all.keySet().stream().limit(IDS_MAX).toList();
-  }
-
-  /**
-   * Prepares the answers for a new stream.
-   *
-   * @param named what its join has named. The node expects an answer for each, also if the previous
-   *     stream has brought the result since then
-   */
-  void repeatAnswers(List<String> named) {
-    unsent.clear();
-    for (Lease lease : all.values()) {
-      if (lease.answer != null) {
-        send(lease.ackId, lease.answer);
-      }
-    }
-    named.stream().filter(id -> !all.containsKey(id)).forEach(id -> send(id, Answer.RELEASE));
-  }
-
-  /** Removes the answers that have gathered, in as few requests as possible. */
-  List<WorkRequest> takeUnsent() {
-    List<WorkRequest> requests = new ArrayList<>();
-    unsent.forEach(
-        (answer, ids) -> {
-          for (int i = 0; i < ids.size(); i += IDS_MAX) {
-            requests.add(answer.request(ids.subList(i, Math.min(ids.size(), i + IDS_MAX))));
-          }
-        });
-    unsent.clear();
-    return requests;
-  }
-
-  boolean hasUnsent() {
-    return !unsent.isEmpty();
-  }
-
-  boolean hasWaiting() {
-    return !waiting.isEmpty();
+  int waiting() {
+    return waiting.size();
   }
 
   int running() {
-    return running;
-  }
-
-  /** How many events have begun, or are answered, and have no result. */
-  int unconfirmed() {
-    return all.size() - waiting.size();
+    return running.size();
   }
 }

@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member of a work group. {@link WorkSession} gets events and sends answers, {@link Leases} keeps
- * them, and this class runs the handlers on its own threads. The thread that has called {@link
- * #run} only waits, and then does the closing. One monitor guards all state.
+ * A worker of a work group. {@link Receiver} gets events, {@link Leases} keeps them, {@link
+ * Settler} sends the answers, and this class runs the handlers on its own threads. The thread that
+ * has called {@link #run} only waits, and then does the closing. One monitor guards all state.
  */
 public final class LeasingWorker implements Worker {
 
@@ -39,8 +39,11 @@ public final class LeasingWorker implements Worker {
 
   private static final Duration FOR_EVER = ChronoUnit.FOREVER.getDuration();
   private static final Duration LAST_RESULTS = Duration.ofSeconds(5);
-  private static final Duration LEAVE_MAX = Duration.ofSeconds(3);
+
   private static final long CHECK_MS = 100;
+
+  /** With this many answers that have no result, it asks for no more events. */
+  private static final int UNCONFIRMED_MAX = 20_000;
 
   /** At most one failure of a handler is logged in this time. */
   private static final long LOG_NANOS = Duration.ofSeconds(1).toNanos();
@@ -52,13 +55,16 @@ public final class LeasingWorker implements Worker {
   private final ClusterConnection cluster;
   private final Set<AutoCloseable> parts;
   private final Leases leases;
-  private final WorkSession session;
+  private final WorkerCalls calls;
+  private final Settler settler;
+  private final Receiver receiver;
   private final ExecutorService threads = Executors.newCachedThreadPool(LeasingWorker::thread);
   private final AtomicLong loggedNanos = new AtomicLong(System.nanoTime() - LOG_NANOS);
 
   private @Nullable Handler<ReceivedEvent, ?> handler;
   private @Nullable Error fatal;
   private boolean threadStarting;
+  private boolean callsDue;
   private boolean closed;
   private boolean finished;
 
@@ -66,8 +72,10 @@ public final class LeasingWorker implements Worker {
     this.options = options;
     this.cluster = cluster;
     this.parts = parts;
-    this.leases = new Leases(options);
-    this.session = new WorkSession(options, cluster, monitor, leases, this::changed);
+    this.calls = new WorkerCalls(options, cluster, monitor, this::changed);
+    this.settler = new Settler(calls);
+    this.leases = new Leases(options, settler::answer);
+    this.receiver = new Receiver(calls, leases);
   }
 
   private static Thread thread(Runnable task) {
@@ -94,18 +102,19 @@ public final class LeasingWorker implements Worker {
       Runnable stopChecking = cluster.timer().every(this::check, CHECK_MS);
       this.handler = handler;
       try {
-        session.connect();
-        await(() -> closed || session.failure() != null, FOR_EVER);
+        cluster.topology().follow(); // To learn of other servers.
+        callSoon();
+        await(() -> closed || receiver.failure() != null, FOR_EVER);
         finish();
       } finally {
         stopChecking.run();
-        session.close();
+
         markFinished();
       }
       if (fatal != null) {
         throw fatal;
       }
-      FlotillaClientException failure = session.failure();
+      FlotillaClientException failure = receiver.failure();
       if (failure != null) {
         throw failure;
       }
@@ -113,18 +122,45 @@ public final class LeasingWorker implements Worker {
   }
 
   private void check() {
-    session.checkSilence();
     synchronized (monitor) {
-      leases.releaseOverdue();
-      session.flushSoon();
+      long nowNanos = System.nanoTime();
+      leases.checkTimes(nowNanos);
+      settler.extend(leases.inUse(), nowNanos);
+      if (closed && !finished) {
+        receiver.endCalls();
+      }
+      call();
+    }
+  }
+
+  /** Calls from the timer's thread. What comes until that runs goes with the same calls. */
+  private void callSoon() {
+    if (!callsDue && !finished) {
+      callsDue = true;
+      cluster.timer().later(this::call, 0);
+    }
+  }
+
+  private void call() {
+    synchronized (monitor) {
+      callsDue = false;
+      if (!finished) {
+        settler.flush(System.nanoTime());
+      }
+      if (!closed && settler.unconfirmed() < UNCONFIRMED_MAX) {
+        receiver.ask(System.nanoTime());
+      }
     }
   }
 
   /** Does what a change of state calls for. */
   private void changed() {
+    if (closed) {
+      leases.releaseWaiting();
+    }
     addThread();
-    session.flushSoon();
-    if (closed || session.failure() != null) {
+    callSoon();
+    if (closed || receiver.failure() != null) {
       monitor.notifyAll();
     }
   }
@@ -142,10 +178,7 @@ public final class LeasingWorker implements Worker {
   }
 
   private boolean mayBegin() {
-    return !closed
-        && leases.hasWaiting()
-        && leases.running() < options.concurrency()
-        && session.isJoined();
+    return !closed && leases.waiting() > 0 && leases.running() < options.concurrency();
   }
 
   /** Processes events until none can begin. */
@@ -162,6 +195,7 @@ public final class LeasingWorker implements Worker {
       Answer answer = handle(called, lease.event);
       synchronized (monitor) {
         leases.end(lease, answer);
+        receiver.finished(System.nanoTime());
         boolean unused = Thread.interrupted(); // That was meant for the last event.
         lease = next();
       }
@@ -169,11 +203,11 @@ public final class LeasingWorker implements Worker {
   }
 
   private @Nullable Lease next() {
-    Lease lease = mayBegin() ? leases.begin() : null;
+    Lease lease = mayBegin() ? leases.begin(System.nanoTime()) : null;
     if (lease != null) { // Otherwise the waiting events' keys are busy, and no thread can help.
       addThread();
     }
-    session.flushSoon();
+    callSoon();
     if (closed) {
       monitor.notifyAll();
     }
@@ -229,17 +263,17 @@ public final class LeasingWorker implements Worker {
   @Override
   public ConsumerHealth health() {
     synchronized (monitor) {
-      FlotillaClientException failure = session.failure();
+      FlotillaClientException failure = receiver.failure();
       if (failure != null) {
         Duration since =
-            session.problems.health().map(ConsumerHealth::duration).orElse(Duration.ZERO);
+            calls.problems.health().map(ConsumerHealth::duration).orElse(Duration.ZERO);
         return new ConsumerHealth(State.FAILED, since, String.valueOf(failure.getMessage()));
       }
       if (closed) {
         return new ConsumerHealth(State.CLOSED, Duration.ZERO, "");
       }
-      State state = session.problems.everSucceeded() ? State.WORKING : State.STARTING;
-      return session.problems.health().orElse(new ConsumerHealth(state, Duration.ZERO, ""));
+      State state = calls.problems.everSucceeded() ? State.WORKING : State.STARTING;
+      return calls.problems.health().orElse(new ConsumerHealth(state, Duration.ZERO, ""));
     }
   }
 
@@ -250,7 +284,8 @@ public final class LeasingWorker implements Worker {
         markFinished();
       } else if (!closed) {
         closed = true;
-        session.drain();
+        receiver.endCalls();
+        changed();
       }
       monitor.notifyAll();
     }
@@ -279,22 +314,25 @@ public final class LeasingWorker implements Worker {
       leases.abandon();
     }
     interrupted |= Thread.interrupted();
-    if (!await(this::isConfirmed, LAST_RESULTS)) {
+    if (!await(this::isConfirmed, LAST_RESULTS) && unconfirmed() > 0) {
       LOG.warn(
           "closing without a result for {} events; they may be delivered again workGroup={}",
-          leases.unconfirmed(),
+          unconfirmed(),
           options.group());
     }
-    session.leave();
-    await(session::hasLeft, LEAVE_MAX);
+    receiver.sayStopping(calls.route());
+    await(receiver::isQuiet, Receiver.STOPPING_MAX);
     if (interrupted) {
       Thread.currentThread().interrupt();
     }
   }
 
   private boolean isConfirmed() {
-    return session.hasTold()
-        && (session.failure() == null ? leases.unconfirmed() : leases.running()) == 0;
+    return calls.hasTold() && receiver.isQuiet() && unconfirmed() == 0;
+  }
+
+  private int unconfirmed() {
+    return leases.running() + settler.unconfirmed();
   }
 
   private void markFinished() {

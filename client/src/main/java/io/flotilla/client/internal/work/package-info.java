@@ -1,4 +1,4 @@
-/** Members of work groups: their leases, handlers and answers. Start with {@code LeasingWorker}. */
+/** Workers of work groups: their leases, handlers and answers. Start with {@code LeasingWorker}. */
 @NullMarked
 package io.flotilla.client.internal.work;
 

@@ -3,85 +3,94 @@ package io.flotilla.client.internal.work;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.WorkOptions;
 import io.flotilla.client.internal.work.Leases.Lease;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** What a worker does with its events in the races that a cluster seldom shows. */
 class LeasesTest {
+  private static final long SECOND = 1_000_000_000;
 
-  private static final WorkOptions OPTIONS = WorkOptions.of("g", "t");
+  private final List<String> answers = new ArrayList<>();
+  private final Leases leases =
+      new Leases(
+          WorkOptions.of("g", "t").timeout(Duration.ofSeconds(60)),
+          (lease, answer) -> answers.add(lease.receipt + " " + answer.kind()));
 
-  private Leases leases = new Leases(OPTIONS);
-
-  /** The key is the first letter of the ack id. */
-  private Lease add(String ackId) {
-    byte[] key = ackId.substring(0, 1).getBytes(UTF_8);
+  /** It was asked for at time 0. The key is the first letter of the receipt. */
+  private Lease add(String receipt, long nanos) {
+    byte[] key = receipt.substring(0, 1).getBytes(UTF_8);
     Instant time = Instant.EPOCH;
-    Lease lease = new Lease(ackId, new ReceivedEvent("t", 0, 0, time, time, key, null, List.of()));
-    leases.add(lease);
+    Lease lease =
+        new Lease(receipt, new ReceivedEvent("t", 0, 0, time, time, key, null, List.of()), 0);
+    leases.add(lease, nanos);
     return lease;
   }
 
   @Test
   void anEventWaitsForTheHandlerOfItsKeyAndOthersPass() {
-    Lease old = add("a1");
-    Lease again = add("a2");
-    Lease other = add("b1");
+    Lease old = add("a1", 0);
+    Lease again = add("a2", 0);
+    Lease other = add("b1", 0);
 
-    assertThat(leases.begin()).isSameAs(old);
-    assertThat(leases.begin()).isSameAs(other);
-    assertThat(leases.begin()).isNull();
+    assertThat(leases.begin(0)).isSameAs(old);
+    assertThat(leases.begin(0)).isSameAs(other);
+    assertThat(leases.begin(0)).isNull();
     leases.end(old, Answer.ACK);
-    assertThat(leases.begin()).isSameAs(again);
+    assertThat(leases.begin(0)).isSameAs(again);
   }
 
   @Test
-  void anExpiredEventIsReleasedAndNeverBegun() {
-    add("a1");
+  void anEventWhoseLeaseMayHaveExpiredOnItsWayIsNeverBegun() {
+    add("a1", 10 * SECOND);
 
-    assertThat(leases.expire(List.of("a1", "unknown"))).isEmpty();
-
-    assertThat(leases.begin()).isNull();
-    assertThat(leases.takeUnsent()).containsExactly(Answer.RELEASE.request(List.of("a1")));
+    assertThat(leases.begin(10 * SECOND)).isNull();
+    assertThat(answers).containsExactly("a1 RELEASE");
   }
 
   @Test
   void anEventThatWaitsTooLongIsReleased() {
-    leases = new Leases(OPTIONS.lease(Duration.ofMillis(100)));
-    add("a1");
+    add("a1", 0);
+    add("b1", SECOND / 2);
+    leases.checkTimes(SECOND);
 
-    await()
-        .pollInSameThread()
-        .until(
-            () -> {
-              leases.releaseOverdue();
-              return !leases.hasWaiting();
-            });
-
-    assertThat(leases.takeUnsent()).containsExactly(Answer.RELEASE.request(List.of("a1")));
+    assertThat(answers).containsExactly("a1 RELEASE");
   }
 
   @Test
-  void aNewStreamGetsAnAnswerForAllThatItsJoinHasNamed() {
-    for (String ackId : List.of("a1", "b1", "c1")) {
-      add(ackId);
-      leases.end(requireNonNull(leases.begin()), Answer.ACK);
-    }
-    assertThat(leases.takeUnsent()).hasSize(1);
-    List<String> named = leases.inProgress();
-    assertThat(leases.result("a1", true)).as("on the old stream").isNotNull();
+  void aHandlerThatSwallowsItsInterruptAcknowledgesNothing() {
+    add("a1", 0);
+    add("b1", 0);
+    Lease lost = requireNonNull(leases.begin(0));
+    Lease slow = requireNonNull(leases.begin(0));
 
-    leases.repeatAnswers(named);
+    assertThat(Leases.lose(lost)).isTrue();
+    assertThat(Thread.interrupted()).isTrue();
+    leases.end(lost, Answer.ACK);
+    leases.checkTimes(60 * SECOND);
+    assertThat(Thread.interrupted()).isTrue();
+    leases.end(slow, Answer.ACK);
 
-    assertThat(leases.takeUnsent())
-        .containsExactly(
-            Answer.ACK.request(List.of("b1", "c1")), Answer.RELEASE.request(List.of("a1")));
+    assertThat(answers).containsExactly("b1 NACK");
+  }
+
+  @Test
+  void aHandlerThatIgnoresItsTimeoutDoesNotKeepItsLease() {
+    Lease stuck = add("a1", 0);
+    leases.begin(0);
+    leases.checkTimes(60 * SECOND);
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(leases.inUse()).containsExactly(stuck);
+
+    leases.checkTimes(65 * SECOND);
+    assertThat(leases.inUse()).isEmpty();
+    leases.end(stuck, Answer.ACK);
+    assertThat(answers).containsExactly("a1 NACK");
   }
 }

@@ -53,6 +53,7 @@ import io.flotilla.node.broker.work.WorkApi;
 import io.flotilla.node.broker.work.WorkContext;
 import io.flotilla.node.budget.Budget;
 import io.flotilla.node.config.GrpcConfig;
+import io.flotilla.node.metrics.JobMeters;
 import io.flotilla.node.metrics.NodeMeters;
 import io.flotilla.node.metrics.RequestMeters;
 import io.flotilla.node.model.Time;
@@ -207,9 +208,10 @@ public final class Broker {
     members = new MemberApi(router, groupCalls, offsets, settings, traces);
     WorkContext forWork =
         new WorkContext(
-            router, groupCalls, new PublishForCaller(publish), quotas, settings, traces);
-    work = new WorkApi(forWork, pages, offsets);
-    dispatchers = new Dispatchers(forWork, grouping.time(), budget);
+            router, groupCalls, new PublishForCaller(publish), quotas, settings, traces, budget);
+    dispatchers =
+        new Dispatchers(forWork, grouping.time(), new JobMeters(nodeMeters), gate::isOpen);
+    work = new WorkApi(forWork, dispatchers, pages, offsets);
     cleaner = new OffsetCleaner(grouping, groupCalls, dispatchers::cleanUp, ownWork);
     unclaimedLag = new UnclaimedLag(grouping.coordinators(), router, offsets, ownWork);
   }
@@ -359,6 +361,7 @@ public final class Broker {
   public void leave() {
     gate.close();
     recordRead.leave();
+    work.leave();
     cleaner.close();
     unclaimedLag.close();
     connectivity.close();

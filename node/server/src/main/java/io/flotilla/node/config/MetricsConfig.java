@@ -11,9 +11,9 @@ import java.util.List;
  * @param topicsMax Number of topics that get their own time series, five each. The topics with the
  *     most traffic are chosen; for sizes, the largest. All others are summed under {@code
  *     topic="_other"}. Default 200. Raise it to see more topics; lower it to store fewer series.
- * @param groupsMax Number of consumer groups that get their own time series, four each. The groups
- *     with the most lag are chosen. All others are summed under {@code group="_other"}. Default
- *     100. Raise it to see more groups; lower it to store fewer series.
+ * @param groupsMax Number of consumer groups that get their own time series, four each, and 24 more
+ *     for a work group. The groups with the most lag are chosen. All others are summed under {@code
+ *     group="_other"}. Default 100. Raise it to see more groups; lower it to store fewer series.
  * @param partitions Serves {@code /metrics/partitions}: seven series for each replica on this node.
  *     Default false. Set it to examine single partitions.
  * @param otlpUrl Where metrics are pushed as OTLP over HTTP, such as {@code

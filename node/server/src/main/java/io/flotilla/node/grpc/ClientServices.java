@@ -120,8 +120,10 @@ final class ClientServices {
                 broker.groups()::removeGroupMember)),
         service(
             WorkServiceGrpc.getServiceDescriptor(),
-            exchange(WorkServiceGrpc.getWorkMethod(), broker.work()::work),
-            unary(WorkServiceGrpc.getListFailingMethod(), broker.work()::listFailing),
+            unary(WorkServiceGrpc.getReceiveMethod(), broker.work()::receive),
+            unary(WorkServiceGrpc.getSettleMethod(), broker.work()::settle),
+            unary(WorkServiceGrpc.getPauseGroupMethod(), broker.work()::pauseGroup),
+            unary(WorkServiceGrpc.getListJobsMethod(), broker.work()::listJobs),
             unary(WorkServiceGrpc.getRetryEventsMethod(), broker.work()::retryEvents),
             unary(WorkServiceGrpc.getSkipEventsMethod(), broker.work()::skipEvents)),
         service(

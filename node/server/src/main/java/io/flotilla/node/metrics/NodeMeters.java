@@ -30,6 +30,8 @@ import java.util.function.Supplier;
  * allocation or locking. Thread-safe.
  */
 public final class NodeMeters implements AutoCloseable {
+  /** The limit on groups with series of their own. */
+  final int groupsMax;
 
   private final PrometheusMeterRegistry prometheus =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -43,10 +45,12 @@ public final class NodeMeters implements AutoCloseable {
   /** Creates metrics that are not pushed and have no node label. */
   public NodeMeters() {
     registry = prometheus;
+    groupsMax = 0;
   }
 
   /** Creates the metrics of a node. They are also pushed, if that is configured. */
   public NodeMeters(int node, MetricsConfig config) {
+    groupsMax = config.groupsMax();
     if (config.pushes()) {
       CompositeMeterRegistry both = new CompositeMeterRegistry(Clock.SYSTEM);
       both.add(prometheus);

@@ -10,9 +10,11 @@ import io.flotilla.node.model.Time;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 
 /**
  * Metrics of consumer groups. Partition leaders report the lag, and coordinator leaders report the
@@ -41,13 +43,19 @@ final class GroupMetrics {
   private static final Metric MEMBERS =
       Metric.gauge(
           "flotilla_group_members",
-          "Members of the group; reported by the node that coordinates it.",
+          "Members of the group, or its listed workers; reported by the node that coordinates it.",
           "group");
   private static final Metric REBALANCES =
       Metric.counter(
           "flotilla_group_rebalances_total",
           "The group's generation, which increases whenever partitions are reassigned; reported"
               + " by the node that coordinates it.",
+          "group");
+  private static final Metric PAUSED =
+      Metric.gauge(
+          "flotilla_work_paused",
+          "1 while the work group is paused, otherwise 0;"
+              + " reported by the node that coordinates it.",
           "group");
   static final Metric REBALANCE_TIME =
       Metric.seconds(
@@ -56,12 +64,14 @@ final class GroupMetrics {
               + " member to another. The node that coordinates the group reports each occurrence.");
 
   static final List<Metric> METRICS =
-      List.of(LAG_EVENTS, LAG_SECONDS, MEMBERS, REBALANCES, REBALANCE_TIME);
+      List.of(LAG_EVENTS, LAG_SECONDS, MEMBERS, REBALANCES, REBALANCE_TIME, PAUSED);
 
   private final int groupsMax;
   private final LagSampler sampler;
   private final Supplier<Collection<GroupImage>> groups;
+  private final ToIntFunction<GroupImage> memberCount;
   private final Time time;
+  private final SeriesByLabel paused;
   private final SeriesByLabel lagEvents;
   private final SeriesByLabel lagSeconds;
   private final SeriesByLabel members;
@@ -76,7 +86,9 @@ final class GroupMetrics {
       int groupsMax,
       LagSampler sampler,
       Supplier<Collection<GroupImage>> groups,
+      ToIntFunction<GroupImage> memberCount,
       Time time) {
+    this.memberCount = memberCount;
     this.groupsMax = groupsMax;
     this.sampler = sampler;
     this.groups = groups;
@@ -85,6 +97,7 @@ final class GroupMetrics {
     lagSeconds = meters.series(LAG_SECONDS);
     members = meters.series(MEMBERS);
     rebalances = meters.series(REBALANCES);
+    paused = meters.series(PAUSED);
     meters.beforeRead(this::refresh);
   }
 
@@ -122,19 +135,27 @@ final class GroupMetrics {
   private void reportMembers(Collection<GroupImage> images) {
     Map<String, Double> count = new HashMap<>();
     Map<String, Double> generations = new HashMap<>();
-    Comparator<GroupImage> most = Comparator.comparingInt(image -> image.members().size());
+    Map<String, Double> pauses = new HashMap<>();
+    IdentityHashMap<GroupImage, Integer> sizes =
+        new IdentityHashMap<>(); // They must not change while sorting.
+    images.forEach(image -> sizes.put(image, memberCount.applyAsInt(image)));
+    Comparator<GroupImage> most = Comparator.comparingInt(image -> sizes.getOrDefault(image, 0));
     images.stream()
         .sorted(most.reversed().thenComparing(image -> image.state().getName()))
         .forEach(
             image -> {
               boolean own = count.size() < groupsMax;
               String label = own ? image.state().getName() : TrafficMeters.OTHER;
-              count.merge(label, (double) image.members().size(), Double::sum);
+              count.merge(label, (double) sizes.getOrDefault(image, 0), Double::sum);
+              if (own && image.state().hasWork()) {
+                pauses.put(label, image.state().getPaused() ? 1.0 : 0.0);
+              }
               if (own) {
                 generations.put(label, (double) image.state().getGeneration());
               }
             });
     members.set(count);
+    paused.set(pauses);
     rebalances.set(generations);
   }
 }

@@ -111,7 +111,13 @@ final class LagSampler {
                   ? Lag.NONE
                   : lag(partition, group, row.getOffset(), known);
           if (row.hasWork()) {
-            WorkSample sample = WorkSample.of(row.getWork(), retentionUsed(partition, lag));
+            long ready =
+                WorkRows.readyEvents(
+                    row.getWork(),
+                    partition.logStartOffset(),
+                    partition.bounds().stable(),
+                    time.unixMs());
+            WorkSample sample = WorkSample.of(row.getWork(), ready, retentionUsed(partition, lag));
             counts.merge(group, sample, WorkSample::plus);
             lag = lag.events() == 0 ? lag : workLag(partition, group, row, known);
           }

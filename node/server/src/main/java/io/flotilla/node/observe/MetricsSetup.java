@@ -4,6 +4,7 @@ import io.flotilla.node.budget.Budget;
 import io.flotilla.node.config.TopicConfig;
 import io.flotilla.node.core.metadata.SettingRules;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.metrics.JobMeters;
 import io.flotilla.node.metrics.Latency;
 import io.flotilla.node.metrics.Metric;
 import io.flotilla.node.metrics.NodeMeters;
@@ -37,6 +38,7 @@ public final class MetricsSetup implements AutoCloseable {
               NodeMetrics.metrics(NodeMetrics.REPLICAS),
               TrafficMeters.METRICS,
               RequestMeters.METRICS,
+              JobMeters.METRICS,
               Budget.METRICS,
               ScheduleMetrics.METRICS,
               GroupMetrics.METRICS,
@@ -73,7 +75,14 @@ public final class MetricsSetup implements AutoCloseable {
             Time.SYSTEM);
     int groupsMax = of.config().metrics().groupsMax();
     WorkMetrics.register(meters, groupsMax, lags);
-    var unused = new GroupMetrics(meters, groupsMax, lags, of.coordinators()::led, Time.SYSTEM);
+    var unused =
+        new GroupMetrics(
+            meters,
+            groupsMax,
+            lags,
+            of.coordinators()::led,
+            of.coordinators()::memberCount,
+            Time.SYSTEM);
     meters.beforeRead(
         () ->
             traffic.refresh(

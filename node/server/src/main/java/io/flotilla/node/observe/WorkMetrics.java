@@ -27,6 +27,11 @@ final class WorkMetrics {
   private static final List<Gauge> GAUGES =
       List.of(
           gauge(
+              "flotilla_work_ready_events",
+              "Events that a free worker could get now, and all that the group has not read yet"
+                  + SUM,
+              WorkSample::ready),
+          gauge(
               "flotilla_work_leased_events",
               "Events that the work group's workers have now" + SUM,
               WorkSample::leased),

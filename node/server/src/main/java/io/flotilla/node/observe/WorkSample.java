@@ -8,6 +8,7 @@ import io.flotilla.proto.state.v1.WorkState;
  * @param retentionUsed the age of the oldest open event, as a part of its topic's retention time
  */
 record WorkSample(
+    long ready,
     long leased,
     long failing,
     long parked,
@@ -16,8 +17,9 @@ record WorkSample(
     long expired,
     double retentionUsed) {
 
-  static WorkSample of(WorkState work, double retentionUsed) {
+  static WorkSample of(WorkState work, long ready, double retentionUsed) {
     return new WorkSample(
+        ready,
         work.getLeasedEvents(),
         work.getFailingEvents(),
         work.getParkedEvents(),
@@ -29,6 +31,7 @@ record WorkSample(
 
   WorkSample plus(WorkSample other) {
     return new WorkSample(
+        ready + other.ready,
         leased + other.leased,
         failing + other.failing,
         parked + other.parked,

@@ -79,6 +79,10 @@ final class EventCache {
       }
     }
 
+    long appendUnixMs() {
+      return batch.getAppendTimeUnixMs();
+    }
+
     /** Why {@link #event} has returned null. */
     String problem() {
       return problem;

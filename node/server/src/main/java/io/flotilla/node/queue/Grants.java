@@ -1,136 +1,130 @@
 package io.flotilla.node.queue;
 
-import static java.util.Objects.requireNonNull;
-
 import io.flotilla.node.core.work.WorkChanges;
 import io.flotilla.proto.internal.v1.GrantedEvent;
-import io.flotilla.proto.internal.v1.Take;
+import io.flotilla.proto.internal.v1.TakeJobsRequest;
+import io.flotilla.proto.internal.v1.TakeJobsResponse;
 import io.flotilla.proto.state.v1.Attempts;
 import io.flotilla.proto.state.v1.Lease;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.ReceivedEvent;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
-import java.util.Set;
 
-/** Leases ready events to the workers that have asked for some. Confined to the dispatcher. */
-record Grants(
-    int partition,
-    EventCache events,
-    KeyQueues keys,
-    ReadyEvents ready,
-    Leases leases,
-    Offers offers) {
-  /** A response has about this many bytes of events at most, and at least one event. */
-  private static final int RESPONSE_BYTES_MAX = 512 << 10;
-
-  private static final int STEP_BYTES_MAX = 4 << 20;
+/** Leases ready events for one request. Confined to the dispatcher; used once. */
+final class Grants {
 
   /** Headers can be far larger as objects than as bytes, so each counts this much more. */
   private static final int HEADER_BYTES = 32;
 
-  /** Whether a request would get the events that are ready. */
-  boolean mayLease() {
-    return leases.size() < WorkChanges.LEASES_MAX && !events.isPaused();
-  }
+  /** The receipt and the position. */
+  private static final int JOB_BYTES = 100;
 
-  /** Responds to requests, and removes their workers. Those that the step cannot serve remain. */
-  void serve(Set<Worker> takers, WorkStep step) {
-    List<Worker> served = new ArrayList<>();
-    int bytes = 0;
-    for (Worker worker : takers) {
-      if (bytes >= STEP_BYTES_MAX || step.isFull()) {
-        break;
-      }
-      worker.grantedBytes = 0;
-      serve(worker, requireNonNull(worker.take), step);
-      if (worker.grantedBytes == 0 && events.isStepFull() && !ready.plain.isEmpty()) {
-        break;
-      }
-      bytes += worker.grantedBytes;
-      served.add(worker);
-    }
-    boolean prefetches = served.size() == takers.size() && offers.idle() == 0;
-    for (Worker worker : served) {
-      Take take = requireNonNull(worker.take);
-      if (prefetches && bytes < STEP_BYTES_MAX && !take.getAlone()) {
-        bytes -= worker.grantedBytes;
-        var unused = grant(worker, ready.plain, take.getExtra(), step);
-        bytes += worker.grantedBytes;
-      }
-      worker.take = null;
-      takers.remove(worker);
-      offers.taken(worker, take.getAlone(), mayLease(), step);
+  /** The parts of a dispatcher that leasing needs. */
+  record Source(
+      int partition,
+      EventCache events,
+      KeyQueues keys,
+      ReadyEvents ready,
+      Leases leases,
+      Receipt.Signer signer) {
+    /** Whether a request would get the events that are ready. */
+    boolean mayLease() {
+      return leases.size() < WorkChanges.LEASES_MAX && !events.isPaused();
     }
   }
 
-  private void serve(Worker worker, Take take, WorkStep step) {
-    int left = take.getCount();
-    if (take.getAlone() && grant(worker, ready.exclusive, 1, step) > 0) {
-      return;
-    }
-    if (worker.policy.getHasDeadLetterTopic()) {
-      left -= grant(worker, ready.deadLetters, left, step);
-    }
-    var unused = grant(worker, ready.plain, left, step);
+  private final TakeJobsResponse.Builder response = TakeJobsResponse.newBuilder();
+  private final Source source;
+  private final TakeJobsRequest take;
+  private final WorkStep step;
+  private final long worker;
+  private int freePoints;
+  private long freeBytes;
+
+  Grants(Source source, TakeJobsRequest take, WorkStep step) {
+    this.source = source;
+    this.take = take;
+    this.step = step;
+    this.worker = Hashes.worker(take.getOwner(), take.getWorker());
+    int used = source.leases.usedPoints().getOrDefault(worker, 0);
+    this.freePoints = Math.min(take.getFreePoints(), Suspects.WORKER_POINTS - used);
+    this.freeBytes = take.getBytes();
   }
 
-  /**
-   * Returns the number of new leases. An event is read first, so a failed read costs no attempt.
-   */
-  @SuppressWarnings("ReferenceEquality") // The sets are told apart by their identity.
-  private int grant(Worker worker, NavigableSet<Long> from, int countMax, WorkStep step) {
-    boolean deadLetter = from == ready.deadLetters;
-    int count = 0;
-    while (count < countMax
-        && worker.grantedBytes < RESPONSE_BYTES_MAX
+  TakeJobsResponse.Builder grant() {
+    if (take.getDeadLetters()) {
+      grant(source.ready.deadLetters, 0);
+    } else {
+      for (var suspects : List.copyOf(source.ready.suspects.entrySet())) {
+        grant(suspects.getValue(), suspects.getKey());
+      }
+      grant(source.ready.plain, 0);
+    }
+    return response;
+  }
+
+  /** An event is read first, so a failed read costs no attempt. */
+  private void grant(NavigableSet<Long> from, int points) {
+    while (!from.isEmpty()
+        && response.getEventsCount() < take.getCount()
+        && (points == 0 || points <= freePoints)
+        && freeBytes > 0
         && !step.isFull()
-        && mayLease()) {
-      long offset = ready.first(from, deadLetter ? Set.of() : worker.excludedKeys);
-      EventCache.Span span = offset == KeyQueues.NONE ? null : events.at(offset);
+        && source.mayLease()) {
+      long offset = from.first();
+      EventCache.Span span = source.events.at(offset);
       if (span == null) {
-        break;
+        return;
       }
-      from.remove(offset);
-      boolean removed = span.firstFrom(offset) != offset;
+      Attempts attempts = step.attempts(offset);
+      long expectedMs = attempts.getExpectedAppendUnixMs();
+      boolean removed =
+          span.firstFrom(offset) != offset
+              || (expectedMs != 0 && expectedMs != span.appendUnixMs());
       Event event = removed ? null : span.event(offset);
       if (removed) {
         step.removed(offset);
-        ready.settled(offset, step);
+        source.ready.settled(offset, step);
       } else if (event == null) {
-        step.failed(offset, RetryRules.unreadable(step.attempts(offset), span.problem()));
-        ready.add(offset, step);
-      } else {
-        var lease =
-            Lease.newBuilder().setDeadLetter(deadLetter).setExclusive(from == ready.exclusive);
-        lease(worker, lease, span.received(partition, offset, event), step);
-        count++;
+        from.remove(offset);
+        step.failed(offset, RetryRules.unreadable(attempts, span.problem()));
+        source.ready.add(offset, step);
+      } else if (fits(event)) {
+        from.remove(offset);
+        lease(span.received(source.partition, offset, event), attempts, points);
       }
     }
-    return count;
   }
 
-  private void lease(Worker worker, Lease.Builder kind, ReceivedEvent event, WorkStep step) {
-    Attempts attempts = step.attempts(event.getOffset());
-    kind.setOffset(event.getOffset())
-        .setNumber(step.work.getVersion())
-        .setMember(worker.member)
-        .setEpoch(worker.epoch)
-        .setKey(keys.keyOf(event.getOffset()))
-        .setGeneration(step.row.getGeneration());
-    Lease lease = RetryRules.withPolicy(kind, worker.policy, attempts).build();
-    step.leased(lease);
-    leases.start(lease, step.nowMs);
-    worker.grantedBytes +=
-        event.getSerializedSize() + event.getEvent().getHeadersCount() * HEADER_BYTES;
-    step.response(worker)
-        .addEvents(
-            GrantedEvent.newBuilder()
-                .setLease(leases.id(lease))
-                .setEvent(event)
-                .setDeliveries(attempts.getDeliveries())
-                .setDeadLetter(lease.getDeadLetter())
-                .setReason(lease.getDeadLetter() ? attempts.getReason() : ""));
+  private boolean fits(Event event) {
+    int bytes = JOB_BYTES + event.getSerializedSize() + event.getHeadersCount() * HEADER_BYTES;
+    response.setLargestBytes(Math.max(response.getLargestBytes(), bytes));
+    freeBytes -= bytes;
+    return freeBytes >= 0;
+  }
+
+  private void lease(ReceivedEvent event, Attempts attempts, int points) {
+    long offset = event.getOffset();
+    Lease.Builder fresh =
+        Lease.newBuilder()
+            .setOffset(offset)
+            .setNumber(step.work.getVersion())
+            .setWorker(worker)
+            .setTake(take.getId())
+            .setKey(source.keys.keyOf(offset))
+            .setStartedUnixMs(step.unixMs)
+            .setPoints(points)
+            .setDeadLetter(take.getDeadLetters());
+    Lease lease = RetryRules.withPolicy(fresh, take.getPolicy(), attempts).build();
+    freePoints -= points;
+    step.leased(lease, take.getWorker());
+    source.leases.start(lease, lease.getDurationMs());
+    response.addEvents(
+        GrantedEvent.newBuilder()
+            .setReceipt(source.signer.sign(take.getOwner(), offset, lease.getNumber()).text())
+            .setEvent(event)
+            .setDeliveries(attempts.getDeliveries())
+            .setReason(lease.getDeadLetter() ? attempts.getReason() : ""));
   }
 }

@@ -5,14 +5,16 @@ import io.flotilla.proto.types.v1.Event;
 import java.nio.charset.StandardCharsets;
 
 /** The hashes that leases store. They must never change. Pure. */
-public final class Hashes {
+final class Hashes {
   /** Stands for an event without a key, or without an order. */
   static final long NO_KEY = 0;
 
   private Hashes() {}
 
-  public static long member(String memberId) {
-    return Hashing.sha256().hashString(memberId, StandardCharsets.UTF_8).asLong();
+  /** Identifies a worker by its user (see model.Owners) and its name. */
+  static long worker(long owner, String name) {
+    return Hashing.farmHashFingerprint64().hashString(name, StandardCharsets.UTF_8).asLong()
+        ^ owner;
   }
 
   /** Two keys with one hash only wait for each other. */

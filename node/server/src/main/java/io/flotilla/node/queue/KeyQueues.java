@@ -16,8 +16,8 @@ import java.util.TreeMap;
 /**
  * The open events that scanning has passed, by key. A key's first one is its head, and only heads
  * are leased. An event without a key is always a head. A key with a long backlog overflows: it
- * keeps only its next events, and the offset from which the log is read again for more. Confined to
- * the dispatcher.
+ * keeps only its next events, and the offset from which the log is read again for more. A key whose
+ * head waits for a retry or an operator keeps none. Confined to the dispatcher.
  */
 final class KeyQueues {
   static final long NONE = -1;
@@ -31,11 +31,17 @@ final class KeyQueues {
 
   private static final class Key {
     final long hash;
-    final Deque<Long> queued = new ArrayDeque<>(0);
+    Deque<Long> queued = new ArrayDeque<>(0);
     boolean hasHead;
 
     /** If it has overflowed: its events from this offset on are not known. */
     long readFrom = NONE;
+
+    /** Its last event that scanning has passed. */
+    long last;
+
+    /** Whether its head has failed, and may wait for long. */
+    boolean blocked;
 
     Key(long hash) {
       this.hash = hash;
@@ -44,7 +50,7 @@ final class KeyQueues {
 
   private final Map<Long, Key> keys = new HashMap<>();
   private final NavigableMap<Long, Long> heads = new TreeMap<>(); // offset → key
-  private final Set<Key> overflowed = new LinkedHashSet<>();
+  private final Set<Key> overflowed = new LinkedHashSet<>(); // without the blocked ones
   private final Set<Key> starved = new LinkedHashSet<>(); // overflowed, with nothing queued
   private long queuedEvents;
 
@@ -71,7 +77,10 @@ final class KeyQueues {
       return true;
     }
     Key key = keys.computeIfAbsent(hash, Key::new);
-    if (key.readFrom == NONE && key.queued.size() >= QUEUED_MAX) {
+    key.last = offset;
+    if (key.readFrom == NONE && key.blocked) {
+      key.readFrom = offset;
+    } else if (key.readFrom == NONE && key.queued.size() >= QUEUED_MAX) {
       key.readFrom = offset;
       overflowed.add(key);
     }
@@ -90,6 +99,19 @@ final class KeyQueues {
     return true;
   }
 
+  /** Frees the memory of the events behind a head. They are read again when it is settled. */
+  void block(long head) {
+    Key key = keys.get(keyOf(head));
+    if (key != null && !key.blocked) {
+      key.blocked = true;
+      key.readFrom = key.queued.isEmpty() ? key.readFrom : key.queued.getFirst();
+      queuedEvents -= key.queued.size();
+      key.queued = new ArrayDeque<>(0);
+      overflowed.remove(key);
+      starved.remove(key);
+    }
+  }
+
   /** Removes a head that is settled. Returns its key's next head, or {@link #NONE}. */
   long remove(long head) {
     Key key = keys.get(requireNonNull(heads.remove(head)));
@@ -103,7 +125,9 @@ final class KeyQueues {
       queuedEvents--;
       heads.put(next, key.hash);
     }
+    key.blocked = false;
     if (key.readFrom != NONE && key.queued.isEmpty()) {
+      overflowed.add(key);
       starved.add(key);
     }
     forgetIfEmpty(key);
@@ -129,25 +153,21 @@ final class KeyQueues {
    */
   boolean refill(long from, long offset, long hash, int queuedMax) {
     Key key = keys.get(hash);
-    if (key == null || !continues(key, from, offset + 1, queuedMax)) {
+    if (key == null || key.blocked || !continues(key, from, offset + 1, queuedMax)) {
       return false;
     }
     key.readFrom = offset + 1;
     return push(key, offset);
   }
 
-  /**
-   * All open events of the range were passed.
-   *
-   * @param cursor where scanning stands; a key that gets there no longer overflows
-   */
-  void refilled(long from, long end, long cursor, int queuedMax) {
+  /** All open events of the range were passed. */
+  void refilled(long from, long end, int queuedMax) {
     for (Iterator<Key> all = overflowed.iterator(); all.hasNext(); ) {
       Key key = all.next();
       if (continues(key, from, end, queuedMax)) {
         key.readFrom = end;
       }
-      if (key.readFrom >= cursor) {
+      if (key.readFrom > key.last) {
         key.readFrom = NONE;
         all.remove();
         starved.remove(key);

@@ -1,23 +1,21 @@
 package io.flotilla.node.queue;
 
+import io.flotilla.node.core.work.WorkChanges;
+import io.flotilla.node.queue.WorkLog.Result;
 import io.flotilla.proto.internal.v1.Answer;
 import io.flotilla.proto.internal.v1.AnswerKind;
-import io.flotilla.proto.internal.v1.LeaseId;
 import io.flotilla.proto.state.v1.Attempts;
 import io.flotilla.proto.state.v1.Lease;
-import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leases of a group in a partition, and how they end. Their times run on this node's monotonic
- * clock. Confined to the dispatcher.
+ * The leases of a group in a partition, and how they end. Workers cannot extend a lease while this
+ * node is frozen, so such time must not count. Leases therefore have a clock of their own, which
+ * the dispatcher advances. Confined to the dispatcher.
  */
 final class Leases {
   /** All leases are checked together, so not more often than this. */
@@ -26,14 +24,18 @@ final class Leases {
   private record Running(Lease lease, long endMs) {}
 
   private final Map<Long, Running> byOffset = new LinkedHashMap<>();
-  private final Set<Long> goneMembers = new HashSet<>();
+  private final Map<Long, Integer> points = new HashMap<>(); // by worker; no 0
+  private final WorkLog log;
+  private final KeyQueues keys;
   private final ReadyEvents ready;
-  private final int recoveries;
+  private boolean mustRescan;
+  private long clockMs;
   private long checkMs = Long.MAX_VALUE;
 
-  Leases(ReadyEvents ready, int recoveries) {
+  Leases(WorkLog log, KeyQueues keys, ReadyEvents ready) {
+    this.log = log;
+    this.keys = keys;
     this.ready = ready;
-    this.recoveries = recoveries;
   }
 
   int size() {
@@ -44,149 +46,178 @@ final class Leases {
     return byOffset.containsKey(offset);
   }
 
-  Stream<Lease> all() {
-    return byOffset.values().stream().map(Running::lease);
+  /** The points of each worker's suspects. */
+  Map<Long, Integer> usedPoints() {
+    return points;
   }
 
-  /** When {@link #endLost} has something to do. */
-  long checkMs() {
-    return checkMs;
+  /** Whether the queues of the keys may be out of order, so that a new dispatcher is needed. */
+  boolean mustRescan() {
+    return mustRescan;
   }
 
-  LeaseId id(Lease lease) {
-    return LeaseId.newBuilder()
-        .setOffset(lease.getOffset())
-        .setNumber(lease.getNumber())
-        .setRecoveries(recoveries)
-        .setKey(lease.getKey())
-        .setExclusive(lease.getExclusive())
-        .build();
+  void advance(long ms) {
+    clockMs += ms;
   }
 
-  /** When the time of each lease has started. */
-  Map<Lease, Long> startedMs() {
-    Map<Lease, Long> started = new HashMap<>();
-    byOffset
-        .values()
-        .forEach(one -> started.put(one.lease(), one.endMs() - one.lease().getDurationMs()));
-    return started;
+  /** The time until {@link #expire} has something to do. */
+  long checkInMs() {
+    return Math.max(1, checkMs - clockMs);
   }
 
-  /** Starts a lease's time. */
-  void start(Lease lease, long nowMs) {
-    byOffset.put(lease.getOffset(), new Running(lease, nowMs + lease.getDurationMs()));
-    checkMs = Math.min(checkMs, nowMs + lease.getDurationMs());
+  /** The time that each lease has left. */
+  Map<Lease, Long> leftMs() {
+    Map<Lease, Long> left = new HashMap<>();
+    byOffset.values().forEach(one -> left.put(one.lease(), one.endMs() - clockMs));
+    return left;
   }
 
-  /** The lease that an id names, if the worker has it. */
-  private @Nullable Lease find(Worker worker, LeaseId id) {
-    Running running = byOffset.get(id.getOffset());
-    Lease lease = running == null ? null : running.lease();
-    return lease != null
-            && lease.getMember() == worker.member
-            && lease.getNumber() == id.getNumber()
-            && id.getRecoveries() == recoveries
-        ? lease
-        : null;
+  /** Adds a lease, or gives it another time. */
+  void start(Lease lease, long leftMs) {
+    if (byOffset.put(lease.getOffset(), new Running(lease, clockMs + leftMs)) == null) {
+      countPoints(lease, 1);
+    }
+    checkMs = Math.min(checkMs, clockMs + leftMs);
   }
 
-  /** Releases the member's leases that never reached it, and names those that it has lost. */
-  void attach(Worker worker, List<LeaseId> held, WorkStep step) {
-    Set<Long> kept = new HashSet<>();
-    for (LeaseId id : held) {
-      if (find(worker, id) == null) {
-        step.response(worker).addExpired(id);
-      } else {
-        kept.add(id.getOffset());
+  private void countPoints(Lease lease, int sign) {
+    if (lease.getPoints() > 0
+        && points.merge(lease.getWorker(), sign * lease.getPoints(), Integer::sum) == 0) {
+      points.remove(lease.getWorker());
+    }
+  }
+
+  /** Whether an answer must wait for the next step, because this one has changed its event. */
+  boolean mustWait(long offset, AnswerKind kind, WorkStep step) {
+    return step.hasChanged(offset)
+        && (kind == AnswerKind.ANSWER_KIND_ACK
+            || (kind != AnswerKind.ANSWER_KIND_EXTEND && has(offset)));
+  }
+
+  /** Whether the event was opened again since. A repeated ack would then lose it. */
+  static boolean isOutdated(Receipt receipt, WorkStep step) {
+    return receipt.number() < step.attempts(receipt.offset()).getReopenedVersion();
+  }
+
+  /** Applies an answer with a verified receipt. Returns whether it is accepted. */
+  boolean answer(Receipt receipt, Answer answer, WorkStep step) {
+    Running running = byOffset.get(receipt.offset());
+    if (running == null || running.lease().getNumber() != receipt.number()) {
+      if (answer.getKind() == AnswerKind.ANSWER_KIND_ACK) {
+        ackLate(receipt.offset(), running, step);
+        return true;
       }
+      return answer.getKind() == AnswerKind.ANSWER_KIND_EXTEND && extendLate(receipt, step);
     }
-    all()
-        .filter(lease -> lease.getMember() == worker.member && !kept.contains(lease.getOffset()))
-        .toList()
-        .forEach(lease -> end(lease, null, step));
-  }
-
-  /** Applies an answer. Returns whether it is accepted. */
-  boolean answer(Worker worker, Answer answer, WorkStep step) {
-    LeaseId id = answer.getLease();
-    Lease lease = find(worker, id);
-    if (lease == null) {
-      return answer.getKind() == AnswerKind.ANSWER_KIND_ACK
-          && id.getRecoveries() == recoveries
-          && step.isSettled(id.getOffset());
-    }
+    Lease lease = running.lease();
     switch (answer.getKind()) {
-      case ANSWER_KIND_ACK -> {
-        byOffset.remove(id.getOffset());
-        step.acked(lease);
-        ready.settled(id.getOffset(), step);
-      }
+      case ANSWER_KIND_ACK -> end(lease, Result.ACK, null, step);
       case ANSWER_KIND_NACK ->
           end(
               lease,
-              RetryRules.failed(step.attempts(id.getOffset()), lease, answer, step.latestUnixMs),
+              Result.NACK,
+              RetryRules.failed(step.attempts(receipt.offset()), lease, answer, step.latestUnixMs),
               step);
-      case ANSWER_KIND_LEAVE ->
-          end(
-              lease,
-              lease.getDeadLetter()
-                  ? null
-                  : RetryRules.begun(step.attempts(id.getOffset()), "its worker has left"),
-              step);
-      case ANSWER_KIND_RELEASE, ANSWER_KIND_UNSPECIFIED, UNRECOGNIZED -> end(lease, null, step);
+      case ANSWER_KIND_EXTEND -> start(lease, lease.getDurationMs());
+      case ANSWER_KIND_RELEASE, ANSWER_KIND_UNSPECIFIED, UNRECOGNIZED ->
+          end(lease, Result.RELEASE, null, step);
     }
     return true;
   }
 
-  /** Ends a lease and leaves its event open. Without attempts, that is a release. */
-  private void end(Lease lease, @Nullable Attempts attempts, WorkStep step) {
-    byOffset.remove(lease.getOffset());
-    if (attempts == null) {
-      step.released(lease.getOffset());
-    } else {
-      step.failed(lease.getOffset(), attempts);
+  /** Settling an event that runs again would start its key's next one beside it. So that waits. */
+  private void ackLate(long offset, @Nullable Running newer, WorkStep step) {
+    if (newer != null) {
+      byOffset.put(
+          offset, new Running(newer.lease().toBuilder().setDone(true).build(), newer.endMs()));
+      step.done(offset);
+    } else if (!step.isSettled(offset)) {
+      step.acked(offset, false);
+      if (keys.isHead(offset)) {
+        ready.withdraw(offset, step.attempts(offset));
+        ready.settled(offset, step);
+      } else {
+        ready.settledInQueue.add(offset);
+      }
     }
-    ready.add(lease.getOffset(), step);
   }
 
-  /** The coordinator no longer has these members. */
-  void gone(Collection<Long> members) {
-    goneMembers.addAll(members);
-    checkMs = members.isEmpty() ? checkMs : Long.MIN_VALUE;
+  private boolean extendLate(Receipt receipt, WorkStep step) {
+    long offset = receipt.offset();
+    Attempts attempts = step.attempts(offset);
+    Lease lease = attempts.getExpired();
+    if (!attempts.hasExpired()
+        || lease.getNumber() != receipt.number()
+        || attempts.getParked()
+        || !keys.isHead(offset)
+        || size() >= WorkChanges.LEASES_MAX) {
+      return false;
+    }
+    ready.withdraw(offset, attempts);
+    step.failed(offset, RetryRules.continued(attempts));
+    step.leased(lease, attempts.getExpiredWorker());
+    start(lease, lease.getDurationMs());
+    return true;
   }
 
-  /** Ends the leases whose time is over, or whose member is gone. */
-  void endLost(Map<Long, Worker> attached, WorkStep step) {
-    if (step.nowMs < checkMs) {
+  /** Releases the leases of a call whose response no worker has got. */
+  void abandon(long take, WorkStep step) {
+    byOffset.values().stream()
+        .map(Running::lease)
+        .filter(lease -> lease.getTake() == take)
+        .toList()
+        .forEach(lease -> end(lease, Result.RELEASE, null, step));
+  }
+
+  private void end(Lease lease, Result result, @Nullable Attempts attempts, WorkStep step) {
+    long offset = lease.getOffset();
+    byOffset.remove(offset);
+    countPoints(lease, -1);
+    if (!lease.getDeadLetter()) {
+      long ms = Math.max(0, step.unixMs - lease.getStartedUnixMs());
+      step.whenApplied(() -> log.ended(result, ms));
+    }
+    if (result == Result.ACK || lease.getDone()) {
+      step.acked(offset, result == Result.ACK && lease.getDeadLetter());
+      ready.settled(offset, step);
+      return;
+    }
+    if (attempts == null) {
+      step.released(offset);
+    } else {
+      step.failed(offset, attempts);
+    }
+    if (lease.getNumber() < step.work.getReopenedVersion()
+        && lease.getKey() != Hashes.NO_KEY) { // An earlier event of its key may be open again.
+      mustRescan = true;
+    } else {
+      ready.add(offset, step);
+    }
+  }
+
+  /** Ends the leases whose time is over. */
+  void expire(WorkStep step) {
+    if (clockMs < checkMs) {
       return;
     }
     long next = Long.MAX_VALUE;
+    Map<Long, String> workers = new HashMap<>();
     for (Running running : List.copyOf(byOffset.values())) {
+      Lease lease = running.lease();
       if (step.isFull()) {
         return;
-      }
-      Lease lease = running.lease();
-      Worker worker = attached.get(lease.getMember());
-      if (worker == null && goneMembers.contains(lease.getMember())) {
-        lose(lease, "its worker has stopped responding", step);
-      } else if (running.endMs() <= step.nowMs) {
-        lose(lease, "its lease has expired after " + lease.getDurationMs() + " ms", step);
-        if (worker != null) {
-          step.response(worker).addExpired(id(lease));
-          worker.exclude(lease.getKey());
-        }
+      } else if (running.endMs() <= clockMs) {
+        String worker = workers.computeIfAbsent(lease.getWorker(), any -> step.rows.worker(lease));
+        Attempts before = step.attempts(lease.getOffset());
+        end(
+            lease,
+            Result.EXPIRED,
+            RetryRules.expired(before, lease, worker, step.latestUnixMs),
+            step);
       } else {
         next = Math.min(next, running.endMs());
       }
     }
-    goneMembers.clear();
-    checkMs = Math.max(next, step.nowMs + CHECK_MS_MIN);
-  }
-
-  private void lose(Lease lease, String why, WorkStep step) {
-    end(
-        lease,
-        RetryRules.lost(step.attempts(lease.getOffset()), lease, why, step.latestUnixMs),
-        step);
+    checkMs = Math.max(next, clockMs + CHECK_MS_MIN);
   }
 }

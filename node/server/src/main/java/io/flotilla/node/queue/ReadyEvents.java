@@ -3,9 +3,12 @@ package io.flotilla.node.queue;
 import io.flotilla.proto.state.v1.Attempts;
 import io.flotilla.proto.state.v1.Lease;
 import java.util.Comparator;
+import java.util.HashSet;
+import java.util.NavigableMap;
 import java.util.NavigableSet;
-import java.util.PriorityQueue;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -13,24 +16,26 @@ import java.util.TreeSet;
  * event is leased first. Confined to the dispatcher.
  */
 final class ReadyEvents {
-  /** After this many lost leases, an event may be what crashes its workers. */
-  static final int LOSSES_BEFORE_EXCLUSIVE = 2;
 
   private record Due(long unixMs, long offset) {}
 
   /** For any worker. */
   final NavigableSet<Long> plain = new TreeSet<>();
 
-  /** For a worker that has nothing else. */
-  final NavigableSet<Long> exclusive = new TreeSet<>();
+  /** By their points, the most first. See {@link Suspects}. */
+  final NavigableMap<Integer, NavigableSet<Long>> suspects =
+      new TreeMap<>(Comparator.reverseOrder());
 
   /** For a worker with a dead-letter topic. */
   final NavigableSet<Long> deadLetters = new TreeSet<>();
 
+  /** Events that a late ack has settled while they waited behind a reopened one of their key. */
+  final Set<Long> settledInQueue = new HashSet<>();
+
   private final KeyQueues keys;
   private final NavigableSet<Long> unparked = new TreeSet<>(); // also leased and waiting ones
-  private final PriorityQueue<Due> backoffs =
-      new PriorityQueue<>(Comparator.comparingLong(Due::unixMs).thenComparingLong(Due::offset));
+  private final NavigableSet<Due> backoffs =
+      new TreeSet<>(Comparator.comparingLong(Due::unixMs).thenComparingLong(Due::offset));
 
   ReadyEvents(KeyQueues keys) {
     this.keys = keys;
@@ -39,7 +44,7 @@ final class ReadyEvents {
   /** Adds a head that has no lease. If retention has removed it, its key's next one follows. */
   void add(long head, WorkStep step) {
     long offset = head;
-    while (offset != KeyQueues.NONE && offset < step.logStart) {
+    while (offset != KeyQueues.NONE && (settledInQueue.remove(offset) || offset < step.logStart)) {
       offset = forget(offset);
     }
     if (offset == KeyQueues.NONE) {
@@ -47,12 +52,16 @@ final class ReadyEvents {
     }
     Attempts attempts = step.attempts(offset);
     var unused = attempts.getParked() ? unparked.remove(offset) : unparked.add(offset);
+    if (attempts.getParked() || attempts.getDueUnixMs() > step.unixMs) {
+      keys.block(offset);
+    }
     if (attempts.getDueUnixMs() > step.unixMs) {
       backoffs.add(new Due(attempts.getDueUnixMs(), offset));
     } else if (attempts.getDeadLetter()) {
       deadLetters.add(offset);
     } else if (!attempts.getParked()) {
-      (attempts.getLosses() < LOSSES_BEFORE_EXCLUSIVE ? plain : exclusive).add(offset);
+      int points = Suspects.points(attempts);
+      (points == 0 ? plain : suspects.computeIfAbsent(points, any -> new TreeSet<>())).add(offset);
     }
   }
 
@@ -68,10 +77,20 @@ final class ReadyEvents {
     add(forget(head), step);
   }
 
-  private long forget(long head) {
+  /** A head no longer waits, because of a late answer. */
+  void withdraw(long head, Attempts attempts) {
+    backoffs.remove(new Due(attempts.getDueUnixMs(), head));
+    withdraw(head);
+  }
+
+  private void withdraw(long head) {
     plain.remove(head);
-    exclusive.remove(head);
+    suspects.values().forEach(some -> some.remove(head));
     deadLetters.remove(head);
+  }
+
+  private long forget(long head) {
+    withdraw(head);
     unparked.remove(head);
     return keys.remove(head);
   }
@@ -79,7 +98,7 @@ final class ReadyEvents {
   /** Adds the heads whose backoff is over. */
   void addDue(WorkStep step) {
     while (nextDueUnixMs() <= step.unixMs) {
-      long offset = backoffs.remove().offset();
+      long offset = Objects.requireNonNull(backoffs.pollFirst()).offset();
       if (keys.isHead(offset)) {
         add(offset, step);
       }
@@ -87,7 +106,7 @@ final class ReadyEvents {
   }
 
   long nextDueUnixMs() {
-    return backoffs.isEmpty() ? Long.MAX_VALUE : backoffs.element().unixMs();
+    return backoffs.isEmpty() ? Long.MAX_VALUE : backoffs.first().unixMs();
   }
 
   /** The first head that is not parked; Long.MAX_VALUE if there is none. */
@@ -95,13 +114,14 @@ final class ReadyEvents {
     return unparked.isEmpty() ? Long.MAX_VALUE : unparked.first();
   }
 
-  /** The first event of a set that a worker may get; {@link KeyQueues#NONE} if there is none. */
-  long first(NavigableSet<Long> set, Set<Long> excludedKeys) {
-    for (long offset : set) {
-      if (excludedKeys.isEmpty() || !excludedKeys.contains(keys.keyOf(offset))) {
-        return offset;
-      }
-    }
-    return KeyQueues.NONE;
+  /** How many heads can be leased. */
+  int count() {
+    return plain.size() + deadLetters.size() + suspects.values().stream().mapToInt(Set::size).sum();
+  }
+
+  /** The fewest points of a suspect; 0 if there is none. */
+  int fewestPoints() {
+    suspects.values().removeIf(Set::isEmpty);
+    return suspects.isEmpty() ? 0 : suspects.lastKey();
   }
 }

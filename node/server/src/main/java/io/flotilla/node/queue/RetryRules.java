@@ -64,20 +64,42 @@ final class RetryRules {
         .build();
   }
 
-  /** The worker has crashed, or has taken too long. Another of its events may be the cause. */
-  static Attempts lost(Attempts before, Lease lease, String why, long unixMs) {
-    if (lease.getExclusive() || lease.getDeadLetter()) {
-      return failed(before, lease, Answer.newBuilder().setReason(why).build(), unixMs);
+  /** The worker has crashed, or has taken too long. See {@link Suspects}. */
+  static Attempts expired(Attempts before, Lease lease, String worker, long unixMs) {
+    String why =
+        "its lease of %d ms has expired: worker %s has stopped, or was too slow"
+            .formatted(lease.getDurationMs(), worker);
+    Attempts failed = failed(before, lease, Answer.newBuilder().setReason(why).build(), unixMs);
+    if (lease.getDeadLetter()) {
+      return failed;
     }
-    return begun(before, why).toBuilder().setLosses(before.getLosses() + 1).build();
+    Attempts.Builder next =
+        isBlamed(lease)
+            ? failed.toBuilder()
+            : before.toBuilder()
+                .setDeliveries(failed.getDeliveries())
+                .setReason(before.getFailures() > 0 ? before.getReason() : why)
+                .clearDueUnixMs();
+    return next.setExpiries(before.getExpiries() + 1)
+        .setExpired(lease)
+        .setExpiredWorker(worker)
+        .build();
   }
 
-  /** The worker may have begun the event, which has not failed. */
-  static Attempts begun(Attempts before, String why) {
-    return before.toBuilder()
-        .setDeliveries(before.getDeliveries() + 1)
-        .setReason(before.getFailures() > 0 ? before.getReason() : why)
-        .setDueUnixMs(0)
+  private static boolean isBlamed(Lease expired) {
+    return expired.getPoints() == Suspects.WORKER_POINTS;
+  }
+
+  /** Undoes an expiry, because its worker has extended the lease. */
+  static Attempts continued(Attempts expired) {
+    return expired.toBuilder()
+        .setDeliveries(expired.getDeliveries() - 1)
+        .setExpiries(expired.getExpiries() - 1)
+        .setFailures(expired.getFailures() - (isBlamed(expired.getExpired()) ? 1 : 0))
+        .setReason(expired.getDeliveries() == 1 ? "" : expired.getReason())
+        .clearDueUnixMs()
+        .clearExpired()
+        .clearExpiredWorker()
         .build();
   }
 

@@ -122,11 +122,11 @@ final class Scanner {
               offset -> visited < visitedMax,
               step,
               (offset, key) -> {
-                if (keys.refill(from, offset, key, queuedMax)) {
+                if (!keys.isHead(offset) && keys.refill(from, offset, key, queuedMax)) {
                   ready.add(offset, step);
                 }
               });
-      keys.refilled(from, reached, cursor, queuedMax);
+      keys.refilled(from, reached, queuedMax);
       if (reached <= from) {
         return;
       }

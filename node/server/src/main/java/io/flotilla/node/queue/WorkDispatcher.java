@@ -2,12 +2,18 @@ package io.flotilla.node.queue;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.core.work.WorkChanges;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.proto.internal.v1.Attach;
-import io.flotilla.proto.internal.v1.LeaseEventsRequest;
-import io.flotilla.proto.internal.v1.LeaseEventsResponse;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.internal.v1.Answer;
+import io.flotilla.proto.internal.v1.AnswerJobsRequest;
+import io.flotilla.proto.internal.v1.AnswerJobsResponse;
+import io.flotilla.proto.internal.v1.ReadyJobs;
+import io.flotilla.proto.internal.v1.TakeJobsRequest;
+import io.flotilla.proto.internal.v1.TakeJobsResponse;
+import io.flotilla.proto.internal.v1.WatchJobsResponse;
 import io.flotilla.proto.state.v1.Lease;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.PartitionState;
@@ -17,16 +23,12 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Failure;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Deque;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,89 +37,100 @@ import org.jspecify.annotations.Nullable;
  * <p>It works in steps. A step takes the requests that have arrived, and builds one command. The
  * workers get their events and results when that is applied, and then the next step may begin. The
  * dispatcher changes its memory while it builds the command. So if the command fails, or its
- * outcome is unknown, the dispatcher must be discarded. The workers then attach to a new one, which
- * starts from the stored rows. Not thread-safe.
+ * outcome is unknown, the dispatcher must be discarded. Its requests are then repeated on a new
+ * one, which starts from the stored rows. Not thread-safe.
  */
 public final class WorkDispatcher {
   /** Without other changes, the progress is stored at most this often. */
   private static final long PROGRESS_MS = 1_000;
 
-  /** Scanning stays this far ahead of the requests, so that a response can say if there is more. */
-  private static final int READY_AHEAD = 16;
+  /** Of a longer time between two steps, the rest does not count for the leases. */
+  private static final long STEP_GAP_MS_MAX = 2_000;
 
-  private record Request(Consumer<LeaseEventsResponse> link, LeaseEventsRequest message) {}
+  /** Takes the result of a request, like a future. */
+  public interface Response<T> {
+    boolean isDone();
 
+    boolean complete(T value);
+
+    boolean completeExceptionally(Throwable why);
+  }
+
+  private record Take(TakeJobsRequest request, Response<TakeJobsResponse> response) {}
+
+  private record Answers(
+      AnswerJobsRequest request,
+      AnswerJobsResponse.Builder results,
+      Response<AnswerJobsResponse> response) {}
+
+  private final PartitionId partition;
   private final WorkLog log;
+  private final ByteString newReceiptKey;
   private final KeyQueues keys = new KeyQueues();
   private final ReadyEvents ready = new ReadyEvents(keys);
-  private final Offers offers = new Offers(ready);
   private final EventCache events;
   private final Leases leases;
   private final Scanner scanner;
-  private final Grants grants;
-  private final Deque<Request> requests = new ArrayDeque<>();
-  private final Map<Long, Worker> byMember = new LinkedHashMap<>();
-  private final Map<Consumer<LeaseEventsResponse>, Worker> byLink = new HashMap<>();
-  private final Set<Worker> takers = new LinkedHashSet<>();
+
+  // The callers of the requests pay for these.
+  private final Deque<Take> takes = new ArrayDeque<>();
+  private final Deque<Answers> answers = new ArrayDeque<>();
+  private final List<Response<?>> awaitingCommand = new ArrayList<>();
+  private final Set<Consumer<WatchJobsResponse>> watchers = new LinkedHashSet<>();
 
   private @Nullable OffsetState row; // null before the first step
-  private Map<Lease, Long> startedBeforeMs = Map.of(); // until the first step
+  private Map<Lease, Long> leftBeforeMs; // until the first step
   private @Nullable WorkStep inFlight;
-  private int answered; // of the first request
-  private boolean attaches; // in this step
-  private boolean mayLackMembers = true;
+  private @Nullable ReadyJobs reported; // without its version
+  private long steppedMs;
   private long proposedMs;
   private long wakeMs;
   private long seenEnd;
 
-  public WorkDispatcher(int partition, WorkLog log, BatchLimits limits) {
+  /**
+   * @param newReceiptKey {@link Receipt#KEY_BYTES} random bytes; used if the group has no key yet
+   * @param leftMs from the previous dispatcher of this leader. Other leases get their full time
+   */
+  public WorkDispatcher(
+      PartitionId partition,
+      WorkLog log,
+      BatchLimits limits,
+      ByteString newReceiptKey,
+      Map<Lease, Long> leftMs) {
+    this.partition = partition;
     this.log = log;
+    this.newReceiptKey = newReceiptKey;
+    this.leftBeforeMs = leftMs;
     this.events = new EventCache(log, limits);
-    this.leases = new Leases(ready, log.recoveries());
+    this.leases = new Leases(log, keys, ready);
     this.scanner = new Scanner(log, events, keys, ready, leases);
-    this.grants = new Grants(partition, events, keys, ready, leases, offers);
   }
 
-  /** When the time of each lease has started, on the monotonic clock. */
-  public Map<Lease, Long> leasesStartedMs() {
-    return leases.startedMs();
+  /** The time that each lease has left. */
+  public Map<Lease, Long> leasesLeftMs() {
+    return row == null ? leftBeforeMs : leases.leftMs();
   }
 
-  /** Takes these times from a discarded dispatcher of this node, before the first step. */
-  public void continueLeases(Map<Lease, Long> startedMs) {
-    startedBeforeMs = startedMs;
+  /** Reports the ready jobs after the next step, and whenever they change. */
+  public void watch(Consumer<WatchJobsResponse> watcher) {
+    watchers.add(watcher);
+    reported = null;
   }
 
-  /**
-   * Queues a request for the next step.
-   *
-   * @param link takes the responses, and identifies one attachment of a worker
-   */
-  public void receive(Consumer<LeaseEventsResponse> link, LeaseEventsRequest request) {
-    requests.add(new Request(link, request));
+  public void unwatch(Consumer<WatchJobsResponse> watcher) {
+    watchers.remove(watcher);
   }
 
-  /**
-   * The members that have leases and are not attached. Their coordinator knows if they are gone.
-   */
-  public List<Long> absentMembers() {
-    if (!mayLackMembers || row == null) {
-      return List.of();
-    }
-    List<Long> absent =
-        leases
-            .all()
-            .map(Lease::getMember)
-            .distinct()
-            .filter(one -> !byMember.containsKey(one))
-            .toList();
-    mayLackMembers = !absent.isEmpty();
-    return absent;
+  /** Queues a request for the next step. It is dropped if its response is done before that. */
+  public void take(TakeJobsRequest request, Response<TakeJobsResponse> response) {
+    takes.removeIf(one -> one.response.isDone());
+    takes.add(new Take(request, response));
   }
 
-  /** The group no longer has these members. The next step ends their leases. */
-  public void gone(Collection<Long> members) {
-    leases.gone(members);
+  /** Like {@link #take}. */
+  public void answer(AnswerJobsRequest request, Response<AnswerJobsResponse> response) {
+    answers.removeIf(one -> one.response.isDone());
+    answers.add(new Answers(request, AnswerJobsResponse.newBuilder(), response));
   }
 
   /** The batches that {@link WorkLog#read} lacked are there. */
@@ -131,17 +144,21 @@ public final class WorkDispatcher {
    * @param nowMs a monotonic clock
    * @param unixMs the time that the nodes agree on
    * @param lagMs by how much that time may be behind, because their reports were slow
+   * @param serving false while this node refuses calls, so that no lease can be extended
    * @return the command to propose; null if there is none
    * @throws FlotillaException if the stored state has changed; the dispatcher must be discarded
    */
-  public @Nullable WorkCommand step(long nowMs, long unixMs, long lagMs) {
+  public @Nullable WorkCommand step(long nowMs, long unixMs, long lagMs, boolean serving) {
     PartitionState state = log.state();
     WorkStep step =
         new WorkStep(nowMs, unixMs, lagMs, state.getLogStartOffset(), currentRow(), log.rows());
     events.beginStep(nowMs);
     if (row == null) {
       load(step);
+    } else if (serving) {
+      leases.advance(Math.min(nowMs - steppedMs, STEP_GAP_MS_MAX));
     }
+    steppedMs = nowMs;
     for (long head : keys.headsBelow(step.logStart)) {
       if (!leases.has(head)) {
         ready.settled(head, step);
@@ -149,24 +166,38 @@ public final class WorkDispatcher {
     }
     ready.addDue(step);
     seenEnd = log.end();
-    scanner.scan(byMember.isEmpty() ? 0 : wantedEvents(), seenEnd, step);
+    scanner.scan(hasCallers() ? wantedEvents() : 0, seenEnd, step);
     scanner.checkFailing(state.getCompaction().getRemovedEvents(), step);
     boolean scansOn = scanner.isStepFull();
     events.beginStep(nowMs); // A long scan must leave room to read what is leased.
-    takeRequests(step);
-    leases.endLost(byMember, step);
-    grants.serve(takers, step);
-    offers.offer(byMember.values(), grants.mayLease(), step);
+    var source =
+        new Grants.Source(partition.partition(), events, keys, ready, leases, signer(step));
+    applyAnswers(source.signer(), step);
+    if (answers.isEmpty()) { // Otherwise an extension may be waiting.
+      leases.expire(step);
+    }
+    serveTakes(source, step);
     events.endStep();
     var unused = log.hasCapacityForKeys(keys.bytes());
-    boolean more = scansOn || events.isStepFull() || !requests.isEmpty() || !takers.isEmpty();
-    wakeMs = more ? nowMs : nextTimer(step);
+    boolean more = scansOn || events.isStepFull() || !answers.isEmpty() || !takes.isEmpty();
+    wakeMs = more ? nowMs : nextTimer(step, serving);
+    report(readyJobs(source, step));
     return finish(step);
+  }
+
+  private Receipt.Signer signer(WorkStep step) {
+    ByteString key = step.work.getReceiptKey();
+    if (key.isEmpty()) {
+      key = newReceiptKey;
+      step.command.setReceiptKey(key);
+    }
+    return new Receipt.Signer(partition.toLong(), log.recoveries(), key);
   }
 
   private OffsetState currentRow() {
     OffsetState stored = log.row();
     if (stored == null
+        || leases.mustRescan()
         || !stored.hasWork()
         || (row != null && stored.getWork().getVersion() != row.getWork().getVersion())) {
       throw FlotillaException.notLeader("the work group's state has changed", null);
@@ -174,153 +205,152 @@ public final class WorkDispatcher {
     return stored;
   }
 
-  /** Stored leases block their keys at once. Those of an earlier generation have no member. */
+  /** Stored leases block their keys at once. */
   private void load(WorkStep step) {
     row = step.row;
     proposedMs = step.nowMs - PROGRESS_MS;
     for (Lease lease : log.rows().leases(step.row)) {
-      if (lease.getGeneration() == step.row.getGeneration()
-          && keys.add(lease.getOffset(), lease.getKey())) {
+      if (keys.add(lease.getOffset(), lease.getKey())) {
         ready.addLeased(lease);
-        leases.start(lease, startedBeforeMs.getOrDefault(lease, step.nowMs));
+        leases.start(lease, leftBeforeMs.getOrDefault(lease, (long) lease.getDurationMs()));
       } else {
         step.released(lease.getOffset());
       }
     }
-    startedBeforeMs = Map.of();
+    leftBeforeMs = Map.of();
   }
 
+  /** Scanning stays ahead of the requests, so that the watchers know if there is more. */
   private int wantedEvents() {
-    long asked =
-        Stream.concat(
-                takers.stream().map(one -> one.take),
-                requests.stream().map(one -> one.message().getTake()))
-            .mapToLong(take -> take == null ? 0 : take.getCount() + take.getExtra())
-            .sum();
-    int excluded =
-        byMember.values().stream().mapToInt(one -> one.excludedKeys.size()).max().orElse(0);
-    return (int) Math.min(WorkChanges.LEASES_MAX, asked + offers.idle() + excluded + READY_AHEAD);
+    long asked = takes.stream().mapToLong(one -> one.request.getCount()).sum();
+    return (int) Math.min(WorkChanges.LEASES_MAX, asked + ReadyPartitions.PLENTY);
   }
 
-  private void takeRequests(WorkStep step) {
-    while (!requests.isEmpty() && !step.isFull()) {
-      Request next = requests.element();
-      LeaseEventsRequest request = next.message();
-      if (request.hasAttach() && answered == 0) {
-        attach(new Worker(next.link(), request), request.getAttach(), step);
-      }
-      Worker worker = byLink.get(next.link());
-      if (worker != null && !take(worker, request, step)) {
-        return;
-      }
-      answered = 0;
-      requests.remove();
+  private void applyAnswers(Receipt.Signer signer, WorkStep step) {
+    while (!answers.isEmpty() && !step.isFull() && apply(answers.element(), signer, step)) {
+      Answers done = answers.remove();
+      respond(done.response, done.results.build(), step);
     }
   }
 
-  /** Returns false if the step is full before all answers are taken. */
-  private boolean take(Worker worker, LeaseEventsRequest request, WorkStep step) {
-    while (answered < request.getAnswersCount()) {
-      step.response(worker)
-          .addAccepted(leases.answer(worker, request.getAnswers(answered++), step));
-      if (step.isFull() && answered < request.getAnswersCount()) {
+  /** Returns false if the rest must wait for the next step. */
+  private boolean apply(Answers next, Receipt.Signer signer, WorkStep step) {
+    AnswerJobsRequest request = next.request;
+    while (next.results.getResultsCount() < request.getAnswersCount()) {
+      Answer answer = request.getAnswers(next.results.getResultsCount());
+      Receipt receipt = signer.verify(request.getOwner(), answer.getReceipt());
+      if (receipt == null || Leases.isOutdated(receipt, step)) {
+        next.results.addResults(ErrorReason.ERROR_REASON_RECEIPT_INVALID);
+      } else if (step.isFull() || leases.mustWait(receipt.offset(), answer.getKind(), step)) {
         return false;
+      } else {
+        next.results.addResults(
+            leases.answer(receipt, answer, step)
+                ? ErrorReason.ERROR_REASON_UNSPECIFIED
+                : ErrorReason.ERROR_REASON_LEASE_EXPIRED);
       }
     }
-    if (request.hasTake()) {
-      worker.take = request.getTake();
-      worker.excludedKeys.clear();
-      worker.excludedKeys.addAll(request.getTake().getExcludedKeysList());
-      takers.add(worker);
-    }
-    if (request.hasTake() || request.getBusy()) {
-      offers.replied(worker);
-    }
-    if (request.getDetach()) {
-      detach(worker);
+    if (request.getAbandonedTake() != 0) {
+      leases.abandon(request.getAbandonedTake(), step);
+      takes.stream()
+          .filter(one -> one.request.getId() == request.getAbandonedTake())
+          .forEach(one -> one.response.complete(TakeJobsResponse.getDefaultInstance()));
     }
     return true;
   }
 
-  private void attach(Worker worker, Attach attach, WorkStep step) {
-    Worker before = byMember.get(worker.member);
-    if (attach.getGeneration() != step.row.getGeneration()
-        || (before != null && before.epoch > worker.epoch)
-        || leases
-            .all()
-            .anyMatch(one -> one.getMember() == worker.member && one.getEpoch() > worker.epoch)) {
-      fence(worker);
-      return;
+  private void serveTakes(Grants.Source source, WorkStep step) {
+    for (; !takes.isEmpty() && !step.isFull(); takes.remove()) {
+      Take next = takes.element();
+      if (next.request.getGeneration() != step.row.getGeneration()) {
+        next.response.completeExceptionally(
+            FlotillaException.notLeader("the work group has another generation", null));
+      } else if (!next.response.isDone()) {
+        TakeJobsResponse.Builder granted = new Grants(source, next.request, step).grant();
+        if (granted.getEventsCount() > 0) {
+          respond(next.response, granted.setReady(readyJobs(source, step)).build(), step);
+        } else if (granted.getLargestBytes() == 0 && events.isStepFull()) {
+          return;
+        } else {
+          next.response.complete(granted.build());
+        }
+      }
     }
-    if (before != null) {
-      detach(before);
-      fence(before);
-    }
-    byMember.put(worker.member, worker);
-    byLink.put(worker.link, worker);
-    offers.add(worker);
-    step.response(worker).setAttached(true);
-    leases.attach(worker, attach.getHeldList(), step);
-    attaches = true;
   }
 
-  private static void fence(Worker worker) {
-    var failure =
-        Failure.newBuilder()
-            .setReason(ErrorReason.ERROR_REASON_MEMBER_FENCED)
-            .setMessage(
-                "the worker has resumed on another stream, or its group has a" + " new generation");
-    worker.link.accept(worker.response().setFailure(failure).build());
+  private <T> void respond(Response<T> response, T value, WorkStep step) {
+    awaitingCommand.add(response);
+    step.whenApplied(() -> response.complete(value));
   }
 
-  private void detach(Worker worker) {
-    byMember.remove(worker.member);
-    byLink.remove(worker.link);
-    takers.remove(worker);
-    offers.remove(worker);
-    mayLackMembers = true;
+  private ReadyJobs readyJobs(Grants.Source source, WorkStep step) {
+    ReadyJobs.Builder jobs =
+        ReadyJobs.newBuilder()
+            .setVersion(step.work.getVersion() + (step.needsCommand() ? 1 : 0))
+            .putAllUsedPoints(leases.usedPoints());
+    if (source.mayLease()) {
+      jobs.setJobs(Math.min(ready.plain.size(), ReadyPartitions.PLENTY))
+          .setSuspectPoints(ready.fewestPoints())
+          .setDeadLetters(!ready.deadLetters.isEmpty());
+    }
+    return jobs.build();
+  }
+
+  /** This is only a hint, so it need not wait for the command. */
+  private void report(ReadyJobs jobs) {
+    ReadyJobs content = jobs.toBuilder().clearVersion().build();
+    if (!content.equals(reported)) {
+      reported = content;
+      tell(WatchJobsResponse.newBuilder().setReady(jobs));
+    }
+  }
+
+  private void tell(WatchJobsResponse.Builder news) {
+    WatchJobsResponse response = news.setPartitionId(partition.toLong()).build();
+    watchers.forEach(watcher -> watcher.accept(response));
   }
 
   private @Nullable WorkCommand finish(WorkStep step) {
-    WorkProgress progress = progress();
+    WorkProgress progress = progress(step);
     boolean moved =
         scanner.cursor() > step.work.getScannedOffset()
             || !progress.equals(step.work.getProgress());
-    // An attachment is confirmed by a command, which proves that these leases are the newest.
-    if (attaches
-        || step.hasChanges()
+    if (step.needsCommand()
         || scanner.mustStore(step)
         || WorkChanges.hasExpired(step.row, step.logStart)
         || (moved && step.nowMs - proposedMs >= PROGRESS_MS)) {
-      attaches = false;
+
       proposedMs = step.nowMs;
       inFlight = step;
       scanner.store(step);
       return step.command.setProgress(progress).build();
     }
-    step.respond();
     return null;
   }
 
-  private WorkProgress progress() {
+  private WorkProgress progress(WorkStep step) {
     long refill = keys.refillFrom();
     long waiting = Math.min(ready.firstUnparked(), scanner.cursor());
+    boolean unread =
+        refill != KeyQueues.NONE || step.nextOpen(scanner.cursor()) < step.work.getScannedOffset();
     return WorkProgress.newBuilder()
+        .setReadyEvents(Math.max(ready.count(), unread ? 1 : 0))
+        .setNextDueUnixMs(ready.nextDueUnixMs() == Long.MAX_VALUE ? 0 : ready.nextDueUnixMs())
         .setWaitingOffset(refill == KeyQueues.NONE ? waiting : Math.min(waiting, refill))
         .setObstacle(events.problem().isEmpty() ? scanner.limit() : events.problem())
         .build();
   }
 
-  private long nextTimer(WorkStep step) {
-    long ms = offers.awaitsReplies() ? Offers.REPLY_MS_MAX : PROGRESS_MS;
-    ms = Math.min(ms, ready.nextDueUnixMs() - step.unixMs);
-    return Math.min(step.nowMs + ms, leases.checkMs());
+  private long nextTimer(WorkStep step, boolean serving) {
+    long ms = Math.min(PROGRESS_MS, ready.nextDueUnixMs() - step.unixMs);
+    return step.nowMs + (serving ? Math.min(ms, leases.checkInMs()) : ms);
   }
 
   /** The last command was applied, and has left this row. The next step should follow. */
   public void applied(OffsetState after) {
     row = after;
-    requireNonNull(inFlight).respond();
+    awaitingCommand.clear();
+    requireNonNull(inFlight).applied();
     inFlight = null;
   }
 
@@ -334,22 +364,23 @@ public final class WorkDispatcher {
     return scanner.cursor() >= seenEnd ? scanner.cursor() : -1;
   }
 
-  /** Whether a worker is attached, or is about to be. */
-  public boolean hasWorkers() {
-    return !requests.isEmpty() || !byMember.isEmpty();
+  /** Whether a node watches it, or waits for a response. */
+  public boolean hasCallers() {
+    return !watchers.isEmpty() || !takes.isEmpty() || !answers.isEmpty();
   }
 
-  /** Whether it can be discarded, since it has no workers and no leases. */
-  public boolean isIdle() {
-    return inFlight == null && !hasWorkers() && leases.size() == 0;
+  public boolean hasLeases() {
+    return leases.size() > 0;
   }
 
-  /** Tells all workers that their attachments have ended. It must not be used afterwards. */
-  public void close(Failure why) {
-    List<Worker> all = new ArrayList<>(byMember.values());
-    requests.stream()
-        .filter(one -> one.message().hasAttach())
-        .forEach(one -> all.add(new Worker(one.link(), one.message())));
-    all.forEach(worker -> worker.link.accept(worker.response().setFailure(why).build()));
+  /** Fails all requests and watches. It must not be used afterwards. */
+  public void close(FlotillaException why) {
+    awaitingCommand.forEach(response -> response.completeExceptionally(why));
+    takes.forEach(one -> one.response.completeExceptionally(why));
+    answers.forEach(one -> one.response.completeExceptionally(why));
+    var failure = Failure.newBuilder().setReason(why.reason());
+    tell(
+        WatchJobsResponse.newBuilder()
+            .setFailure(failure.setMessage(String.valueOf(why.getMessage()))));
   }
 }

@@ -7,10 +7,20 @@ import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a dispatcher reads of its partition's replica, and the memory that it may take. */
+/**
+ * What a dispatcher reads of its partition's replica, the memory that it may take, and its metrics.
+ */
 public interface WorkLog {
   /** Consecutive batches. No other events lie between the requested offset and the end. */
   record Batches(List<StoredBatch> list, long end) {}
+
+  /** How an attempt has ended. */
+  enum Result {
+    ACK,
+    NACK,
+    RELEASE,
+    EXPIRED
+  }
 
   PartitionState state();
 
@@ -38,4 +48,7 @@ public interface WorkLog {
 
   /** The same for decoded batches. */
   boolean hasCapacityForEvents(long bytes);
+
+  /** Counts an attempt whose end is stored, with the time since its delivery. */
+  void ended(Result result, long ms);
 }

@@ -1,17 +1,17 @@
 package io.flotilla.node.queue;
 
 import io.flotilla.node.core.work.WorkRows;
-import io.flotilla.proto.internal.v1.LeaseEventsResponse;
-import io.flotilla.proto.internal.v1.Offer;
 import io.flotilla.proto.state.v1.Attempts;
 import io.flotilla.proto.state.v1.Lease;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.WorkCommand;
 import io.flotilla.proto.state.v1.WorkState;
+import io.flotilla.proto.state.v1.WorkerName;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -38,10 +38,13 @@ final class WorkStep {
   final WorkState work;
   final WorkCommand.Builder command;
 
-  private final WorkRows rows;
+  final WorkRows rows;
   private final Map<Long, Attempts> changed = new HashMap<>();
   private final Set<Long> settled = new HashSet<>();
-  private final Map<Worker, LeaseEventsResponse.Builder> responses = new LinkedHashMap<>();
+  private final Set<Long> touched = new HashSet<>();
+  private final Set<Long> named = new HashSet<>();
+  private final List<Runnable> afterwards = new ArrayList<>();
+  private boolean mustPropose;
   private int bytes;
   private long blockNumber = -1;
   private BitSet block = new BitSet();
@@ -86,13 +89,20 @@ final class WorkStep {
     return known == null ? Attempts.getDefaultInstance() : known;
   }
 
-  void acked(Lease lease) {
-    settled.add(lease.getOffset());
+  /** A command applies its changes by kind, so it must not end an event's lease after these. */
+  boolean hasChanged(long offset) {
+    return touched.contains(offset);
+  }
+
+  void acked(long offset, boolean deadLetter) {
+    settled.add(offset);
     bytes += OFFSET_BYTES;
-    var unused =
-        lease.getDeadLetter()
-            ? command.addDeadLettered(lease.getOffset())
-            : command.addAcked(lease.getOffset());
+    var unused = deadLetter ? command.addDeadLettered(offset) : command.addAcked(offset);
+  }
+
+  void done(long offset) {
+    command.addDone(offset);
+    bytes += OFFSET_BYTES;
   }
 
   void removed(long offset) {
@@ -102,23 +112,30 @@ final class WorkStep {
   }
 
   void released(long offset) {
+    touched.add(offset);
     command.addReleased(offset);
     bytes += OFFSET_BYTES;
   }
 
   void failed(long offset, Attempts attempts) {
+    touched.add(offset);
     changed.put(offset, attempts);
     command.addFailedBuilder().setOffset(offset).setAttempts(attempts);
     bytes += OFFSET_BYTES + attempts.getSerializedSize();
   }
 
-  void leased(Lease lease) {
+  void leased(Lease lease, String worker) {
+    if (named.add(lease.getWorker())) {
+      WorkerName name = WorkerName.newBuilder().setHash(lease.getWorker()).setName(worker).build();
+      command.addWorkers(name);
+      bytes += name.getSerializedSize();
+    }
     command.addLeases(lease);
     bytes += lease.getSerializedSize();
   }
 
-  boolean hasChanges() {
-    return bytes > 0;
+  boolean needsCommand() {
+    return bytes > 0 || mustPropose;
   }
 
   /** Whether further changes must wait for the next step. */
@@ -126,22 +143,15 @@ final class WorkStep {
     return bytes >= COMMAND_BYTES_MAX;
   }
 
-  /** What a worker is told once the command is applied. */
-  LeaseEventsResponse.Builder response(Worker worker) {
-    return responses.computeIfAbsent(worker, Worker::response);
+  /**
+   * The action waits for a command even if nothing has changed, so a former leader never runs it.
+   */
+  void whenApplied(Runnable action) {
+    mustPropose = true;
+    afterwards.add(action);
   }
 
-  /** Tells a worker what it can take: at once, unless that would overtake its events. */
-  void offer(Worker worker, Offer offer, boolean taken) {
-    LeaseEventsResponse.Builder later = responses.get(worker);
-    if (later != null && (later.getEventsCount() > 0 || later.getAttached())) {
-      later.setOffer(offer).setTaken(taken || later.getTaken());
-    } else {
-      worker.link.accept(worker.response().setOffer(offer).setTaken(taken).build());
-    }
-  }
-
-  void respond() {
-    responses.forEach((worker, response) -> worker.link.accept(response.build()));
+  void applied() {
+    afterwards.forEach(Runnable::run);
   }
 }

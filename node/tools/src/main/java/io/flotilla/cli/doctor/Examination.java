@@ -17,7 +17,7 @@ import io.flotilla.doctor.WorkChecks;
 import io.flotilla.doctor.WorkEvidence;
 import io.flotilla.doctor.WorkText;
 import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.proto.v1.FailingEvent;
+import io.flotilla.proto.v1.OpenJob;
 import io.flotilla.proto.v1.WorkCounts;
 import io.flotilla.sampler.BackupSampler;
 import io.flotilla.task.TaskThread;
@@ -156,7 +156,7 @@ final class Examination {
     if (groups.stream().noneMatch(GroupDescription::isWork)) {
       return WorkEvidence.NONE;
     }
-    Map<String, List<FailingEvent>> failing = new HashMap<>();
+    Map<String, List<OpenJob>> failing = new HashMap<>();
     for (GroupDescription group : groups) {
       // Without a leader, each listing would wait for its timeout.
       boolean led = group.partitions().stream().allMatch(one -> one.progress() != null);

@@ -4,7 +4,8 @@ import io.flotilla.client.Admin;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.GroupDescription;
 import io.flotilla.doctor.WorkText;
-import io.flotilla.proto.v1.FailingEvent;
+import io.flotilla.proto.v1.JobFilter;
+import io.flotilla.proto.v1.OpenJob;
 import io.flotilla.proto.v1.WorkCounts;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param problem why they could not be listed; null: they were
  */
-record FailingSample(List<FailingEvent> events, @Nullable String problem) {
+record FailingSample(List<OpenJob> events, @Nullable String problem) {
 
   static final FailingSample NONE = new FailingSample(List.of(), null);
 
@@ -26,7 +27,9 @@ record FailingSample(List<FailingEvent> events, @Nullable String problem) {
       return NONE;
     }
     try {
-      return new FailingSample(admin.workGroups().listFailing(group.name(), "", EVENTS_MAX), null);
+      return new FailingSample(
+          admin.workGroups().listJobs(group.name(), "", JobFilter.JOB_FILTER_FAILING, EVENTS_MAX),
+          null);
     } catch (FlotillaClientException e) {
       // The caller may lack READ, or a partition its leader. The counts are still worth showing.
       return new FailingSample(List.of(), String.valueOf(e.getMessage()));

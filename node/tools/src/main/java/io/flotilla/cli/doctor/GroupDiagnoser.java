@@ -12,8 +12,8 @@ import io.flotilla.doctor.LagStatus;
 import io.flotilla.doctor.PartitionLag;
 import io.flotilla.doctor.Verdict;
 import io.flotilla.doctor.WorkText;
-import io.flotilla.proto.v1.FailingEvent;
-import io.flotilla.proto.v1.FailingState;
+import io.flotilla.proto.v1.JobState;
+import io.flotilla.proto.v1.OpenJob;
 import io.flotilla.proto.v1.WorkCounts;
 import io.flotilla.text.DisplayFormat;
 import java.time.Duration;
@@ -76,7 +76,7 @@ final class GroupDiagnoser {
 
   /** Those that need an operator come first. */
   private List<Reason> events(FailingSample failing) {
-    String list = "flotilla group failing " + DisplayFormat.shellWord(group.name());
+    String list = "flotilla group jobs " + DisplayFormat.shellWord(group.name());
     String cause = LagStatus.FAILING.cause();
     if (failing.problem() != null) {
       return List.of(
@@ -101,9 +101,8 @@ final class GroupDiagnoser {
     return reasons;
   }
 
-  private static boolean needsOperator(FailingEvent event) {
-    return event.getState() == FailingState.FAILING_STATE_PARKED
-        || !event.getDeadLetterError().isEmpty();
+  private static boolean needsOperator(OpenJob event) {
+    return event.getState() == JobState.JOB_STATE_PARKED || !event.getDeadLetterError().isEmpty();
   }
 
   private String where() {

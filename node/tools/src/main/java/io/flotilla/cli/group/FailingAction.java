@@ -8,7 +8,7 @@ import io.flotilla.cli.output.Text;
 import io.flotilla.client.Admin;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.proto.types.v1.PartitionOffset;
-import io.flotilla.proto.v1.FailingSelection;
+import io.flotilla.proto.v1.JobSelection;
 import io.flotilla.text.DisplayFormat;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -47,6 +47,13 @@ abstract class FailingAction extends ClusterAction<FailingAction.Output> {
   @Option(names = "--all-parked", description = "All parked events, instead of named ones.")
   boolean allParked;
 
+  @Option(
+      names = "--end-lease",
+      description =
+          "Also takes named events from the workers that have them now. Those may go on running"
+              + " them for a while.")
+  boolean endLease;
+
   private final String verb;
   private final String done;
 
@@ -59,8 +66,7 @@ abstract class FailingAction extends ClusterAction<FailingAction.Output> {
   }
 
   /** Returns how many events it has changed. */
-  abstract long change(Admin admin, FailingSelection selection, Terminal terminal)
-      throws IOException;
+  abstract long change(Admin admin, JobSelection selection, Terminal terminal) throws IOException;
 
   @Override
   protected final String group() {
@@ -84,10 +90,11 @@ abstract class FailingAction extends ClusterAction<FailingAction.Output> {
           allParked ? "--all-parked takes no events" : "no event was given",
           "give a topic and events, such as orders 2@17, or --all-parked");
     }
-    FailingSelection selection =
-        FailingSelection.newBuilder()
+    JobSelection selection =
+        JobSelection.newBuilder()
             .setTopic(topic)
             .setAllParked(allParked)
+            .setEndLeases(endLease)
             .addAllEvents(events.stream().map(this::at).distinct().toList())
             .build();
     long changed = change(client.admin(), selection, printer.terminal());
@@ -101,7 +108,7 @@ abstract class FailingAction extends ClusterAction<FailingAction.Output> {
     if (!at.matches()) {
       throw cannot(
           "\"" + Text.printable(event) + "\" is not an event",
-          "give PARTITION@OFFSET, as flotilla group failing shows it: 2@17");
+          "give PARTITION@OFFSET, as flotilla group jobs shows it: 2@17");
     }
     return PartitionOffset.newBuilder()
         .setPartition(Integer.parseInt(at.group(1)))
@@ -113,14 +120,14 @@ abstract class FailingAction extends ClusterAction<FailingAction.Output> {
     if (reply.changed() == 0 && reply.unchanged() == 0) {
       return List.of("no parked event of " + name + " was found. Nothing changed.");
     }
-    String next = "Next: flotilla group failing " + DisplayFormat.shellWord(name);
+    String next = "Next: flotilla group jobs " + DisplayFormat.shellWord(name);
     String result = done + " " + Text.count(reply.changed(), "event") + " of " + name + ".";
     return reply.unchanged() == 0
         ? List.of(result + " " + next)
         : List.of(
             result + " Not changed: " + Text.count(reply.unchanged(), "event") + ".",
-            "An event is left out while a worker has it, if it has not failed yet, or if it is"
-                + " settled.",
+            "An event is left out if it has not failed yet, or is settled. If a worker has it,"
+                + " add --end-lease.",
             next);
   }
 }

@@ -22,9 +22,9 @@ public final class GroupCommand {
             "Shows a consumer group: its lag, its partitions and its members.",
             () -> new GroupDescribeCommand())
         .with(
-            "failing",
-            "Lists the events of a work group that have failed, and why.",
-            () -> new GroupFailingCommand())
+            "jobs",
+            "Lists the jobs of a work group that are running, or have failed, and why.",
+            () -> new GroupJobsCommand())
         .with(
             "retry",
             "Tries failing events of a work group again now, with all of their attempts.",
@@ -33,6 +33,14 @@ public final class GroupCommand {
             "skip",
             "Gives failing events of a work group up, so that their keys go on.",
             () -> new GroupSkipCommand())
+        .with(
+            "redrive",
+            "Sends the dead letters of a work group back to its workers.",
+            () -> new GroupRedriveCommand())
+        .with(
+            "pause",
+            "Gives the workers of a work group no more jobs, or resumes that.",
+            () -> new GroupPauseCommand())
         .with(
             "reset",
             "Resets the offsets of a consumer group in a topic. The group must have no members.",

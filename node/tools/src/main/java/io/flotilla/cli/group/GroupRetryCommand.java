@@ -3,7 +3,7 @@ package io.flotilla.cli.group;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.client.Admin;
-import io.flotilla.proto.v1.FailingSelection;
+import io.flotilla.proto.v1.JobSelection;
 
 /** {@code flotilla group retry GROUP TOPIC EVENT...}. Nothing is lost, so it does not ask. */
 @Examples(
@@ -11,7 +11,7 @@ import io.flotilla.proto.v1.FailingSelection;
       "flotilla group retry mailer notifications 2@17",
       "flotilla group retry mailer --all-parked"
     },
-    seeAlso = {"flotilla group failing", "flotilla group skip"})
+    seeAlso = {"flotilla group jobs", "flotilla group skip"})
 final class GroupRetryCommand extends FailingAction {
 
   GroupRetryCommand() {
@@ -19,7 +19,7 @@ final class GroupRetryCommand extends FailingAction {
   }
 
   @Override
-  long change(Admin admin, FailingSelection selection, Terminal terminal) {
+  long change(Admin admin, JobSelection selection, Terminal terminal) {
     return admin.workGroups().retry(name, selection);
   }
 }

@@ -6,7 +6,8 @@ import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.Admin;
 import io.flotilla.client.GroupPartitionDescription;
-import io.flotilla.proto.v1.FailingSelection;
+import io.flotilla.proto.v1.JobFilter;
+import io.flotilla.proto.v1.JobSelection;
 import io.flotilla.proto.v1.WorkCounts;
 import java.io.IOException;
 import java.util.Objects;
@@ -21,7 +22,7 @@ import picocli.CommandLine.Option;
       "flotilla group skip mailer notifications 2@17 --yes",
       "flotilla group skip mailer notifications --all-parked --yes"
     },
-    seeAlso = {"flotilla group failing", "flotilla group retry"})
+    seeAlso = {"flotilla group jobs", "flotilla group retry"})
 final class GroupSkipCommand extends FailingAction {
 
   @Option(
@@ -34,11 +35,14 @@ final class GroupSkipCommand extends FailingAction {
   }
 
   @Override
-  long change(Admin admin, FailingSelection selection, Terminal terminal) throws IOException {
+  long change(Admin admin, JobSelection selection, Terminal terminal) throws IOException {
     if (!yes) {
       TypedName sure = TypedName.of("work group", name, "skip events of", "skipped");
       sure.requireTerminal(terminal);
-      var unused = admin.workGroups().listFailing(name, topic, 1); // Fails as the skip would.
+      var unused =
+          admin
+              .workGroups()
+              .listJobs(name, topic, JobFilter.JOB_FILTER_FAILING, 1); // Fails as the skip would.
       terminal.note(
           "Work group %s will never process %s. The topic keeps its events."
               .formatted(

@@ -88,6 +88,7 @@ record GroupTables(boolean utc, boolean wide) {
         .number("PARTITION", PartitionRow::partition)
         .number("END", PartitionRow::end)
         .number("OPEN", row -> row.unread() ? "not read" : row.lagEvents())
+        .number("READY", ofWork(WorkCounts::getReadyEvents))
         .number("LEASED", ofWork(WorkCounts::getLeasedEvents))
         .number("FAILING", ofWork(WorkCounts::getFailingEvents))
         .number("PARKED", ofWork(WorkCounts::getParkedEvents))
@@ -111,7 +112,6 @@ record GroupTables(boolean utc, boolean wide) {
     if (workers) {
       return new Table<MemberRow>()
           .text("WORKER", MemberRow::id)
-          .text("CLIENT", MemberRow::client)
           .text("HOST", MemberRow::host)
           .number("NODE", MemberRow::node)
           .wideText("TOPICS", row -> String.join(",", row.topics()))

@@ -47,12 +47,14 @@ final class Program {
   record Exit(int code, String lastError) {}
 
   private final List<String> command;
+  private final Watchdog watchdog;
   private final Terminal terminal;
   private final boolean ownsOut;
   private final Executor pipes = Executors.newCachedThreadPool(Program::thread);
   private volatile @Nullable RuntimeException outputFailure;
 
-  Program(List<String> command, Printer printer) {
+  Program(List<String> command, Watchdog watchdog, Printer printer) {
+    this.watchdog = watchdog;
     this.command = command;
     this.terminal = printer.terminal();
     this.ownsOut = !printer.format().structured();
@@ -72,6 +74,7 @@ final class Program {
    */
   @Nullable Exit run(ReceivedEvent event, BooleanSupplier givenUp) throws InterruptedException {
     Process process = start(event);
+    watchdog.add(process);
     try {
       Lines out = new Lines(process.getInputStream(), ownsOut ? this::toOut : this::toErr);
       Lines err = new Lines(process.getErrorStream(), this::toErr);
@@ -95,6 +98,7 @@ final class Program {
       return new Exit(code, err.last());
     } finally {
       kill(process);
+      watchdog.remove(process);
     }
   }
 

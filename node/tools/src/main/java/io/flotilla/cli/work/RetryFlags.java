@@ -35,18 +35,18 @@ final class RetryFlags {
   @Nullable Duration maxBackoff;
 
   @Option(
-      names = "--lease",
+      names = "--job-timeout",
       paramLabel = "DURATION",
       description =
-          "How long the command may take. Then it is killed, and the event is delivered again."
+          "How long the command may take. Then it is killed, and the attempt has failed."
               + " Default: 10m.")
-  @Nullable Duration lease;
+  @Nullable Duration timeout;
 
   WorkOptions applyTo(WorkOptions defaults) {
     WorkOptions options = defaults.deadLetterTopic(deadLetterTopic);
     options = maxAttempts == null ? options : options.maxAttempts(maxAttempts);
     options = minBackoff == null ? options : options.minBackoff(minBackoff);
     options = maxBackoff == null ? options : options.maxBackoff(maxBackoff);
-    return lease == null ? options : options.lease(lease);
+    return timeout == null ? options : options.timeout(timeout);
   }
 }

@@ -8,6 +8,7 @@ import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.WorkOptions;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -26,7 +27,7 @@ import picocli.CommandLine.Spec;
       "flotilla work orders --group mail --concurrency 50 -- sh -c 'echo $FLOTILLA_KEY; cat'",
       "flotilla work orders --group checks --max-attempts 3 --until-idle 2s -- grep amount"
     },
-    seeAlso = {"flotilla group describe", "flotilla group failing", "flotilla subscribe"})
+    seeAlso = {"flotilla group describe", "flotilla group jobs", "flotilla subscribe"})
 public final class WorkCommand extends ClusterAction<WorkOutput> {
 
   private static final Duration NEVER = ChronoUnit.FOREVER.getDuration();
@@ -95,11 +96,6 @@ public final class WorkCommand extends ClusterAction<WorkOutput> {
   RetryFlags retries = new RetryFlags();
 
   @Override
-  protected String topic() {
-    return retries.deadLetterTopic; // The only topic that must exist.
-  }
-
-  @Override
   protected String group() {
     return group;
   }
@@ -110,7 +106,8 @@ public final class WorkCommand extends ClusterAction<WorkOutput> {
   }
 
   @Override
-  protected ExitCode run(FlotillaClient client, Printer printer) throws InterruptedException {
+  protected ExitCode run(FlotillaClient client, Printer printer)
+      throws IOException, InterruptedException {
     List<String> typed = Objects.requireNonNull(spec).commandLine().getParseResult().originalArgs();
     int dashes = typed.indexOf("--");
     if (dashes < 0 || dashes == typed.size() - 1) {
@@ -122,10 +119,12 @@ public final class WorkCommand extends ClusterAction<WorkOutput> {
     }
     WorkOptions options = options(words.subList(0, topics));
     var unused = client.admin().describeCluster(false); // Fails early if unreachable.
-    Program program = new Program(words.subList(topics, words.size()), printer);
     Working.Limits limits = new Working.Limits(max, untilIdle, stopTimeout);
-    new Working(client, options, program, printer.terminal(), limits)
-        .run(done -> report(done, printer));
+    try (Watchdog watchdog = new Watchdog()) {
+      Program program = new Program(words.subList(topics, words.size()), watchdog, printer);
+      new Working(client, options, program, printer.terminal(), limits)
+          .run(done -> report(done, printer));
+    }
     return ExitCode.DONE;
   }
 
@@ -147,7 +146,7 @@ public final class WorkCommand extends ClusterAction<WorkOutput> {
               .concurrency((int) Math.min(concurrency, max))
               .unordered(unordered)
               .from(from)
-              .closeTimeout(NEVER) // The lease and --stop-timeout limit each command.
+              .closeTimeout(NEVER) // --job-timeout and --stop-timeout limit each command.
               .clientId("flotilla-cli"));
     } catch (IllegalArgumentException e) {
       throw cannot(String.valueOf(e.getMessage()), "flotilla work --help");

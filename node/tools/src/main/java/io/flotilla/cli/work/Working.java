@@ -157,11 +157,23 @@ final class Working implements WorkListener {
       throw NackException.release();
     }
     running.incrementAndGet();
+    long beganNanos = System.nanoTime();
     try {
       requireKeyFits(event);
       judge(event, runCommand(event));
-    } catch (InterruptedException leaseExpired) {
-      throw NackException.retry("the lease has expired");
+    } catch (InterruptedException timedOutOrLost) {
+      // The worker's time has begun a moment earlier. It chooses the answer itself.
+      if (hasPassed(beganNanos, options.timeout().minusMillis(CHECK_MS))) {
+        failed.incrementAndGet();
+        terminal.note(
+            "%s: attempt %d was killed, because --job-timeout is %s%s"
+                .formatted(
+                    event,
+                    event.deliveryAttempt(),
+                    DurationConverter.text(options.timeout()),
+                    whatFollows(event)));
+      }
+      throw NackException.release();
     } finally {
       activeNanos = System.nanoTime();
       running.decrementAndGet();
@@ -219,7 +231,7 @@ final class Working implements WorkListener {
       return "; it will be retried";
     }
     return options.deadLetterTopic().isEmpty()
-        ? "; see whether it is parked: flotilla group failing " + options.group()
+        ? "; see whether it is parked: flotilla group jobs " + options.group()
         : "; after its last attempt it goes to " + options.deadLetterTopic();
   }
 
@@ -232,8 +244,8 @@ final class Working implements WorkListener {
   public void expired(ReceivedEvent event) {
     expired.incrementAndGet();
     terminal.note(
-        "%s: the lease has ended during attempt %d; --lease is %s"
-            .formatted(event, event.deliveryAttempt(), DurationConverter.text(options.lease())));
+        "%s: its lease was lost during attempt %d; another worker may get it"
+            .formatted(event, event.deliveryAttempt()));
   }
 
   @Override
@@ -243,6 +255,6 @@ final class Working implements WorkListener {
             + topic
             + " yet; "
             + (similar.isEmpty() ? "" : "did you mean " + similar + "? ")
-            + "Waiting");
+            + (topic.equals(options.deadLetterTopic()) ? "Parked events wait for it" : "Waiting"));
   }
 }

@@ -19,12 +19,14 @@ import io.flotilla.client.TopicSettings;
 import io.flotilla.client.WorkGroups;
 import io.flotilla.console.monitor.ClusterMonitor;
 import io.flotilla.console.web.Rejection;
-import io.flotilla.proto.v1.FailingSelection;
+import io.flotilla.doctor.WorkText;
+import io.flotilla.proto.v1.JobSelection;
 import io.flotilla.text.DisplayFormat;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -67,6 +69,9 @@ public final class Actions {
       case "delete-topic" -> deleteTopic(wish);
       case "reset-group" -> resetGroup(wish);
       case "delete-group" -> deleteGroup(wish);
+      case "pause-group" -> pauseGroup(wish);
+      case "redrive" -> redrive(wish);
+      case "change-scheduled" -> changeScheduled(wish);
       case "retry-events" -> resolve(wish, false);
       case "skip-event" -> resolve(wish, true);
       case "publish" -> publish(wish);
@@ -171,12 +176,48 @@ public final class Actions {
     return done("deleted group " + group);
   }
 
+  private Object pauseGroup(JsonNode wish) {
+    String group = text(wish, "group");
+    boolean paused = wish.path("paused").asBoolean();
+    if (paused) {
+      admin().workGroups().pause(group);
+    } else {
+      admin().workGroups().resume(group);
+    }
+    monitor.refreshGroups();
+    return done((paused ? "paused " : "resumed ") + group);
+  }
+
+  private Object redrive(JsonNode wish) {
+    String group = text(wish, "group");
+    var result = admin().workGroups().redrive(group, text(wish, "topic"));
+    monitor.refreshGroups();
+    return done(WorkText.redriven(group, result));
+  }
+
+  /** Replaces a scheduled event, or cancels it if there is no value. */
+  private Object changeScheduled(JsonNode wish) throws InterruptedException {
+    String topic = text(wish, "topic");
+    String id = text(wish, "id");
+    byte[] encoded = bytes(wish.path("keyBase64"));
+    byte[] key = encoded == null ? null : Base64.getDecoder().decode(encoded);
+    byte[] value = bytes(wish.path("value"));
+    var scheduler = client.get().scheduler().withRevision(number(wish, "revision"));
+    var status =
+        value == null
+            ? scheduler.cancel(topic, id, key)
+            : scheduler.schedule(
+                topic, id, Event.of(key, value), Instant.ofEpochMilli(number(wish, "dueMs")));
+    monitor.freshSample();
+    return done("event " + id + " is " + status.state().name().toLowerCase(Locale.ROOT));
+  }
+
   /** Retries or skips one failing event. Without an event, a retry is for all parked ones. */
   private Object resolve(JsonNode wish, boolean skip) {
     String group = text(wish, "group");
     boolean all = !skip && wish.path("allParked").asBoolean();
-    FailingSelection events =
-        all ? FailingSelection.newBuilder().setAllParked(true).build() : oneEvent(wish);
+    JobSelection events =
+        all ? JobSelection.newBuilder().setAllParked(true).build() : oneEvent(wish);
     if (skip) {
       confirmed(wish, group);
     }
@@ -191,11 +232,13 @@ public final class Actions {
         (skip ? "skipped " : "retried ") + DisplayFormat.count(changed, "event") + " of " + group);
   }
 
-  private static FailingSelection oneEvent(JsonNode wish) {
+  private static JobSelection oneEvent(JsonNode wish) {
     int partition = integer(wish, "partition", 0, PARTITIONS_MAX);
-    var one = FailingSelection.newBuilder().setTopic(text(wish, "topic"));
+    var one = JobSelection.newBuilder().setTopic(text(wish, "topic"));
     one.addEventsBuilder().setPartition(partition).setOffset(number(wish, "offset"));
-    return one.setTopicId(number(wish, "topicId")).build();
+    return one.setEndLeases(wish.path("endLease").asBoolean())
+        .setTopicId(number(wish, "topicId"))
+        .build();
   }
 
   private static long number(JsonNode wish, String field) {

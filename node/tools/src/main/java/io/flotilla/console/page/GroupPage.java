@@ -69,10 +69,21 @@ record GroupPage(
       int parked) {}
 
   /** The counts of a work group, over all partitions. */
-  record Totals(long failing, long parked, long deadLettered, long skipped, long expired) {
+  record Totals(
+      boolean paused,
+      long ready,
+      long running,
+      long failing,
+      long parked,
+      long deadLettered,
+      long skipped,
+      long expired) {
 
     static Totals of(GroupDescription group) {
       return new Totals(
+          group.state() == GroupDescription.State.PAUSED,
+          WorkText.sum(group, WorkCounts::getReadyEvents),
+          WorkText.sum(group, WorkCounts::getLeasedEvents),
           WorkText.sum(group, WorkCounts::getFailingEvents),
           WorkText.sum(group, WorkCounts::getParkedEvents),
           WorkText.sum(group, WorkCounts::getDeadLetteredEvents),

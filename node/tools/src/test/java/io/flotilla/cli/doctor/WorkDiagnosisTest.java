@@ -9,8 +9,8 @@ import io.flotilla.client.GroupDescription.State;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
 import io.flotilla.client.TopicPartition;
-import io.flotilla.proto.v1.FailingEvent;
-import io.flotilla.proto.v1.FailingState;
+import io.flotilla.proto.v1.JobState;
+import io.flotilla.proto.v1.OpenJob;
 import io.flotilla.proto.v1.WorkCounts;
 import java.time.Duration;
 import java.time.Instant;
@@ -37,7 +37,7 @@ final class WorkDiagnosisTest {
    * @param seconds how long the oldest event of an unparked key has waited; 0: there is none
    */
   private static GroupCase explain(
-      int workers, int open, int seconds, WorkCounts work, FailingEvent... failing) {
+      int workers, int open, int seconds, WorkCounts work, OpenJob... failing) {
     Instant oldest = seconds == 0 ? null : NOW.minusSeconds(seconds);
     var progress = new Progress(0, 99, open, Duration.ofSeconds(seconds), oldest, 0, 0, null, true);
     var group =
@@ -60,8 +60,8 @@ final class WorkDiagnosisTest {
         .diagnose(new FailingSample(List.of(failing), null));
   }
 
-  private static FailingEvent event(byte[] key, FailingState state, String copyError) {
-    return FailingEvent.newBuilder()
+  private static OpenJob event(byte[] key, JobState state, String copyError) {
+    return OpenJob.newBuilder()
         .setTopic(ORDERS.topic())
         .setPartition(ORDERS.partition())
         .setOffset(17)
@@ -92,7 +92,7 @@ final class WorkDiagnosisTest {
 
   @Test
   void aKeyThatWaitsForItsBackoffIsNotTakenForTooFewWorkers() {
-    var waiting = event(new byte[] {'a'}, FailingState.FAILING_STATE_WAITING, "");
+    var waiting = event(new byte[] {'a'}, JobState.JOB_STATE_WAITING, "");
     GroupCase found = explain(2, 3, 40, counts(0, 1, 0, ""), waiting);
     assertThat(found.reasons()).extracting(Reason::cause).containsExactly("EventsFailing");
     assertThat(found.failing().get(0).because())
@@ -103,7 +103,7 @@ final class WorkDiagnosisTest {
 
   @Test
   void aLimitIsNamedBesideTheParkedEvents() {
-    var uncopied = event(new byte[] {-1, 0}, FailingState.FAILING_STATE_DEAD_LETTERING, "denied");
+    var uncopied = event(new byte[] {-1, 0}, JobState.JOB_STATE_DEAD_LETTERING, "denied");
     GroupCase found = explain(2, 80, 0, counts(0, 9, 9, "too many events fail"), uncopied);
     assertThat(found.message()).isEqualTo("mailer waits for an operator; 9 events are parked");
     assertThat(found.reasons())

@@ -110,6 +110,11 @@ public final class Admission {
     return new AdmittedStream<>(context, responses, quota, streams);
   }
 
+  /** The quota of a call that waits for it, instead of being rejected. */
+  public QuotaMeter quota() {
+    return quota;
+  }
+
   /** The context for a service between nodes, which {@code PeerAccess} authorizes. */
   public RequestContext ofPeer() {
     if (!method.getFullName().startsWith(Authentication.BETWEEN_NODES)) {

@@ -66,6 +66,11 @@ public final class Gate {
     leaving = true;
   }
 
+  /** Whether clients are served. */
+  public boolean isOpen() {
+    return !leaving && obstacle.get().isEmpty();
+  }
+
   /** See {@code Broker.admit}. */
   public Admission admit(Arrival call, Consumer<Caller> loggedIn) {
     // Calls between nodes must work before the cluster is formed, and during a shutdown.

@@ -44,8 +44,8 @@ import io.flotilla.proto.v1.EvictTopicRequest;
 import io.flotilla.proto.v1.FetchOffsetsRequest;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.ListBackupsRequest;
-import io.flotilla.proto.v1.ListFailingRequest;
 import io.flotilla.proto.v1.ListGroupsRequest;
+import io.flotilla.proto.v1.ListJobsRequest;
 import io.flotilla.proto.v1.ListJoinTokensRequest;
 import io.flotilla.proto.v1.ListOffsetsRequest;
 import io.flotilla.proto.v1.ListOperationsRequest;
@@ -56,8 +56,10 @@ import io.flotilla.proto.v1.ListUsersRequest;
 import io.flotilla.proto.v1.MarkNodeRequest;
 import io.flotilla.proto.v1.MoveLeaderRequest;
 import io.flotilla.proto.v1.OpenProducerRequest;
+import io.flotilla.proto.v1.PauseGroupRequest;
 import io.flotilla.proto.v1.PromoteClusterRequest;
 import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.RecoverClusterRequest;
 import io.flotilla.proto.v1.RedeemJoinTokenRequest;
 import io.flotilla.proto.v1.RemoveGroupMemberRequest;
@@ -67,6 +69,7 @@ import io.flotilla.proto.v1.RestoreClusterRequest;
 import io.flotilla.proto.v1.RestoreTopicRequest;
 import io.flotilla.proto.v1.RetryEventsRequest;
 import io.flotilla.proto.v1.ScheduleEventRequest;
+import io.flotilla.proto.v1.SettleRequest;
 import io.flotilla.proto.v1.SkipEventsRequest;
 import io.flotilla.proto.v1.StartBackupRequest;
 import io.flotilla.proto.v1.StopBackupRequest;
@@ -96,9 +99,9 @@ final class Permissions {
   /** Requests that change something, for the audit log. */
   private static final Set<Class<?>> CHANGES = new HashSet<>();
 
-  /** Authorized by BatchRouting, FetchStreamCall, ConsumeCall and WorkCall. */
+  /** Authorized by BatchRouting, FetchStreamCall and ConsumeCall. */
   private static final Set<String> STREAMS =
-      Set.of("PublishStreamRequest", "FetchStreamRequest", "ConsumeRequest", "WorkRequest");
+      Set.of("PublishStreamRequest", "FetchStreamRequest", "ConsumeRequest");
 
   static {
     topic(PublishRequest.class, OPERATION_WRITE, r -> r.getTopic());
@@ -139,7 +142,14 @@ final class Permissions {
           caller.require(OPERATION_READ, RESOURCE_GROUP, r.getGroup());
           caller.require(OPERATION_READ, RESOURCE_TOPIC, r.getTopic());
         });
-    need(ListFailingRequest.class, (caller, r) -> requireWork(caller, r.getGroup(), r.getTopic()));
+    need(ReceiveRequest.class, (caller, r) -> requireWork(caller, r.getGroup(), "")); // and WorkApi
+    need(
+        SettleRequest.class,
+        (caller, r) -> requireWork(caller, r.getGroup(), "")); // and SettleCall
+    change(
+        PauseGroupRequest.class,
+        (caller, r) -> caller.require(OPERATION_DELETE, RESOURCE_GROUP, r.getGroup()));
+    need(ListJobsRequest.class, (caller, r) -> requireWork(caller, r.getGroup(), r.getTopic()));
     change(
         RetryEventsRequest.class,
         (caller, r) -> requireWork(caller, r.getGroup(), r.getSelection().getTopic()));

@@ -18,6 +18,7 @@ import io.flotilla.proto.internal.v1.ProposeGroupRequest;
 import io.flotilla.proto.internal.v1.ProposeGroupResponse;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.internal.v1.ReadGroupsResponse;
+import io.flotilla.proto.internal.v1.ReportWorkersRequest;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
@@ -28,7 +29,6 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
@@ -163,12 +163,16 @@ public final class GroupCalls {
                 GroupDescriber.state(found.stream().findAny().orElseThrow(() -> notFound(group))));
   }
 
-  /** Which of these members a group has, by the hashes of their ids. */
-  public CompletableFuture<Set<Long>> presentMembers(
-      String group, List<Long> members, RequestContext context) {
-    return read(named(group).setBrief(true).addAllWantedMembers(members).build(), context)
+  /** Lists workers in their group. Returns that group briefly, with the requested topics. */
+  public CompletableFuture<ConsumerGroupState> report(
+      ReportWorkersRequest request, RequestContext context) {
+    int coordinator = Coordinators.of(request.getGroup());
+    return new Retrying(context, true)
+        .run(this::createCoordinators)
+        .thenCompose(made -> ask(coordinator, false, context, stub -> stub.reportWorkers(request)))
         .thenApply(
-            found -> found.isEmpty() ? Set.of() : Set.copyOf(found.get(0).getPresentMembersList()));
+            response ->
+                Messages.parse(ConsumerGroupState.parser(), response.getState(), "a group"));
   }
 
   private static ReadGroupsRequest.Builder named(String group) {

@@ -5,6 +5,7 @@ import io.flotilla.node.broker.read.StartPositions;
 import io.flotilla.node.broker.request.FieldChecks;
 import io.flotilla.node.broker.request.Messages;
 import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.core.group.TopicPattern;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -57,7 +58,7 @@ record GroupChanges(
   private static final int NAMED_MAX = 3;
 
   /**
-   * Resets the offsets of a consumer group that has no members. A group that does not exist is
+   * Resets the offsets of a group that has no members, or is paused. A group that does not exist is
    * created. A new generation starts first, so that a late commit of an old member cannot undo the
    * reset. Every reset is logged by the node that runs it, and recorded in the committed offset.
    */
@@ -79,13 +80,35 @@ record GroupChanges(
       TopicInfo topic, ResetGroupRequest request, RequestContext context) {
     List<Integer> partitions = ReadChecks.partitions(request.getPartitionsList(), topic);
     List<PartitionId> ids = partitions.stream().map(topic::partition).toList();
-    var empty = calls.read(request.getGroup(), true, context).thenApply(GroupChanges::requireNone);
+    var empty =
+        calls
+            .read(request.getGroup(), true, context)
+            .thenApply(
+                group -> GroupDescriber.state(group).getPaused() ? group : requireNone(group));
     return committedOffsets
         .read(empty, ids, context)
+        .thenCombine(
+            empty.handle((group, missing) -> group != null && group.getMemberCount() > 0),
+            (from, hasWorkers) -> hasWorkers ? requireNoLeases(from) : from)
         .thenCombine(
             new StartPositions(router).exact(topic, partitions, request.getTo(), context),
             (from, to) -> new Plan(request, topic, ids, to, from))
         .thenCompose(plan -> execute(plan, context));
+  }
+
+  private static Map<PartitionId, OffsetSnapshot> requireNoLeases(
+      Map<PartitionId, OffsetSnapshot> offsets) {
+    int running =
+        offsets.values().stream()
+            .mapToInt(one -> GroupLag.state(one).getWork().getLeasedEvents())
+            .sum();
+    if (running > 0) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_GROUP_NOT_EMPTY,
+          "the work group is paused, but its workers still run "
+              + DisplayFormat.count(running, "job"));
+    }
+    return offsets;
   }
 
   private record Plan(
@@ -270,12 +293,14 @@ record GroupChanges(
     ConsumerGroupState state = GroupDescriber.state(snapshot);
     // The group lists the topics of a classic member only when its rebalance has ended.
     boolean subscribed =
-        state.hasKafka()
+        (state.hasKafka() || state.hasWork())
             && snapshot.getMembersList().stream()
                 .map(bytes -> Messages.parse(MemberState.parser(), bytes, "a member"))
                 .anyMatch(
                     row ->
-                        row.getKafka().getOpaque() || row.getTopicsList().contains(topic.name()));
+                        row.getKafka().getOpaque()
+                            || row.getTopicsList().stream()
+                                .anyMatch(one -> new TopicPattern(one).matches(topic.name())));
     if (subscribed
         || state.getTopicsList().stream().anyMatch(read -> read.getTopicId() == topic.topicId())) {
       throw new FlotillaException(
@@ -385,7 +410,8 @@ record GroupChanges(
       return who + " is connected";
     }
     Instant until = Instant.now().plusMillis(leftMs + 999).truncatedTo(ChronoUnit.SECONDS);
-    return "%s is disconnected, and stays a member until %s (in %s)"
-        .formatted(who, until, DisplayFormat.duration(Duration.ofMillis(leftMs)));
+    String how = GroupDescriber.state(snapshot).hasWork() ? "has called lately" : "is disconnected";
+    return "%s %s, and stays a member until %s (in %s)"
+        .formatted(who, how, until, DisplayFormat.duration(Duration.ofMillis(leftMs)));
   }
 }

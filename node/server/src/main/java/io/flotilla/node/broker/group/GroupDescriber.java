@@ -62,7 +62,7 @@ record GroupDescriber(Router router, GroupCalls calls, OffsetRouting committedOf
     boolean named = assignor != null && assignor != Assignor.ASSIGNOR_UNSPECIFIED;
     return ConsumerGroup.newBuilder()
         .setName(state.getName())
-        .setState(doing)
+        .setState(state.getPaused() ? GroupState.GROUP_STATE_PAUSED : doing)
         .setGeneration(state.getGeneration())
         .setAssignor(named ? assignor : Assignor.ASSIGNOR_STICKY)
         .setKafkaProtocol(kafkaProtocol(state))

@@ -112,6 +112,12 @@ final class GroupLag {
         .setExpiredEvents(work.getExpiredEvents())
         .setSupersededEvents(work.getSupersededEvents())
         .setOldestOpenUnixMs(snapshot.getOldestOpenUnixMs())
+        .setReadyEvents(
+            WorkRows.readyEvents(
+                work,
+                snapshot.getLogStartOffset(),
+                snapshot.getEndOffset(),
+                snapshot.getNowUnixMs()))
         .setObstacle(work.getProgress().getObstacle())
         .build();
   }

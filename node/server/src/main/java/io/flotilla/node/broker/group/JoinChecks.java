@@ -128,7 +128,8 @@ public final class JoinChecks {
     }
   }
 
-  private static void text(String field, String value) {
+  /** Validates a name that operators see. */
+  public static void text(String field, String value) {
     text(field, value, TEXT_CHARS_MAX);
   }
 

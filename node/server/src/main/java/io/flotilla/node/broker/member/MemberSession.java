@@ -26,7 +26,6 @@ import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.StartFrom;
-import io.flotilla.proto.v1.Joined;
 import io.flotilla.retry.Backoff;
 import io.flotilla.retry.ErrorClass;
 import io.grpc.stub.StreamObserver;
@@ -151,11 +150,6 @@ public final class MemberSession {
   /** Whether it is for a new membership, which has not begun yet. */
   public boolean isFresh() {
     return fresh;
-  }
-
-  /** What the member is told of its membership. */
-  public static Joined describe(SessionJoined as) {
-    return ConsumeResponses.joined(as).getJoined();
   }
 
   /**

@@ -38,6 +38,11 @@ public final class MissingTopics {
         : router.catchUp().thenApplyAsync(done -> among(known(router, caller), wanted), executor);
   }
 
+  /** Likewise, as far as this node knows. */
+  public static Missing known(List<String> wanted, Router router, Caller caller) {
+    return among(known(router, caller), wanted);
+  }
+
   private static Set<String> known(Router router, Caller caller) {
     return router.image().topics().keySet().stream()
         .filter(topic -> caller.may(OPERATION_DESCRIBE, RESOURCE_TOPIC, topic))

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 /**
  * Enforces per-user quotas. Each node counts only the calls that it receives. A new call that
  * exceeds a quota is rejected with QUOTA and a delay before its request is read. An open stream
- * never fails here: its {@code Throttle} delays it. Thread-safe.
+ * never fails here: its {@code Throttle} delays it. Receive waits likewise. Thread-safe.
  */
 public final class Quotas {
 
@@ -31,7 +31,7 @@ public final class Quotas {
           "Fetch", Limit.READ_RATE,
           "FetchStream", Limit.READ_RATE,
           "Subscribe", Limit.READ_RATE,
-          "Work", Limit.READ_RATE,
+          "Receive", Limit.READ_RATE,
           "Consume", Limit.READ_RATE);
 
   /** A fixed retry delay, since it is unknown when another stream will end. */
@@ -73,7 +73,7 @@ public final class Quotas {
     context.account().whenEnded(usage.calls::decrementAndGet);
     long requests = Limit.REQUEST_RATE.of(user, rights);
     // A delayed member would lose its partitions, or its leases.
-    if (requests > 0 && !method.equals("Consume") && !method.equals("Work")) {
+    if (requests > 0 && !method.equals("Consume") && !method.equals("Settle")) {
       refuseIfDelayed(Limit.REQUEST_RATE, usage, rights, usage.requests.takeOneOrDelayMs(requests));
     }
     if (!unary) {
@@ -85,12 +85,12 @@ public final class Quotas {
     if (limit == null) {
       return QuotaMeter.NONE;
     }
-    ByteRate bytes = new ByteRate(limit, unary, caller, usage, access);
+    ByteRate bytes = new ByteRate(limit, unary && !method.equals("Receive"), caller, usage, access);
     bytes.rejectUnaryInDebt();
     return bytes;
   }
 
-  /** A meter for what an open stream publishes besides, until that stream ends. */
+  /** A meter for what a call publishes besides. */
   public QuotaMeter publishes(RequestContext context) {
     if (context.caller().rights().isEmpty()) {
       return QuotaMeter.NONE;

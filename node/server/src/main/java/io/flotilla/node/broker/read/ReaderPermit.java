@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * and reads it again. A stalled reader would block the others, so while they wait, it loses its
  * permit after a bounded time. Confined to the reader's serial executor.
  */
-final class ReaderPermit {
+public final class ReaderPermit {
 
   /** A read up to this size needs no permit. */
-  static final int FREE_BYTES_MAX = 64 << 10;
+  public static final int FREE_BYTES_MAX = 64 << 10;
 
   /** A permit is checked this often. A reader that can drop its batches has only this long. */
   private static final long CHECK_MS = 1_000;
@@ -49,7 +49,7 @@ final class ReaderPermit {
    * @param pump run on the serial executor when the permit is granted
    * @param drop frees the batches of a reader that decodes them; null if they are sent as they are
    */
-  ReaderPermit(
+  public ReaderPermit(
       ReadCapacity.Limit limit,
       CallAccount charged,
       Executor serial,
@@ -90,7 +90,7 @@ final class ReaderPermit {
   }
 
   /** Whether this much may be used now. If not, the reader {@link #waits}. */
-  boolean take(long bytes) {
+  public boolean take(long bytes) {
     if (!tryTake(bytes)) {
       waits = true;
       permit = limit.request(bytes, stalls, () -> serial.execute(this::granted));
@@ -171,7 +171,7 @@ final class ReaderPermit {
   }
 
   /** Gives up the permit, or the place in the queue. */
-  void release() {
+  public void release() {
     waits = false;
     used = false;
     if (permit != null) {

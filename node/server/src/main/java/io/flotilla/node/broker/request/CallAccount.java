@@ -54,6 +54,11 @@ public interface CallAccount extends Executor {
     return false;
   }
 
+  /** The port of the caller's end of the connection; 0 if it is not known. */
+  default int remotePort() {
+    return 0;
+  }
+
   /** Whether nobody waits for a response. */
   boolean isOver();
 

@@ -11,6 +11,7 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Failure;
 import io.flotilla.proto.types.v1.LeaderHint;
 import io.flotilla.retry.ErrorCatalogue;
+import io.flotilla.retry.ErrorClass;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
@@ -49,9 +50,26 @@ public final class StatusMapper {
 
   /** Converts an error to the status that fails a unary call or an entire stream. */
   public static StatusRuntimeException toStatus(FlotillaException rejection) {
+    return toStatus(rejection, ErrorCatalogue.spec(rejection.reason()).getCode());
+  }
+
+  /**
+   * Likewise for a method. Workers retry by the code alone, so they get one for all that passes.
+   */
+  public static StatusRuntimeException toStatus(
+      FlotillaException rejection, @Nullable String method) {
+    boolean retried =
+        ("Receive".equals(method) || "Settle".equals(method))
+            && ErrorClass.isTransient(rejection.reason());
+    return retried
+        ? toStatus(rejection, io.grpc.Status.Code.UNAVAILABLE.value())
+        : toStatus(rejection);
+  }
+
+  private static StatusRuntimeException toStatus(FlotillaException rejection, int code) {
     com.google.rpc.Status.Builder status =
         com.google.rpc.Status.newBuilder()
-            .setCode(ErrorCatalogue.spec(rejection.reason()).getCode())
+            .setCode(code)
             .setMessage(message(rejection))
             .addDetails(
                 Any.pack(

@@ -1,38 +1,42 @@
 package io.flotilla.node.broker.work;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.node.broker.request.HeldCall;
+import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.broker.stream.QuotaMeter;
+import io.flotilla.node.budget.Account;
+import io.flotilla.node.budget.Pool;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.queue.AckId;
 import io.flotilla.proto.internal.v1.Answer;
 import io.flotilla.proto.internal.v1.AnswerKind;
 import io.flotilla.proto.internal.v1.GrantedEvent;
+import io.flotilla.proto.internal.v1.TakeJobsRequest;
+import io.flotilla.proto.internal.v1.TakeJobsResponse;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.ReceivedEvent;
 import io.flotilla.proto.types.v1.Resource;
-import io.flotilla.proto.v1.JoinWork;
 import io.flotilla.proto.v1.PublishRequest;
+import io.grpc.Deadline;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Copies parked events to a worker's dead-letter topic, with that worker's permissions and quota.
- * The headers are those of Kafka's KIP-1191. Confined to the worker's serial executor.
+ * The headers are those of Kafka's KIP-1191. It is charged like a call, for one request to a
+ * leader.
  */
-final class DeadLetters {
+final class DeadLetters extends HeldCall {
   private static final String HEADER = "__dlq.errors.";
   private static final Duration PUBLISH_MAX = Duration.ofSeconds(10);
 
@@ -40,21 +44,78 @@ final class DeadLetters {
   private final String group;
   private final String topic;
   private final RequestContext context;
+  private final LeaderRequests leaders;
+  private final ReceiveCall call;
+  private final TakeJobsRequest take;
   private final Executor serial;
-  private final Set<AckId> running = new HashSet<>();
-  private @Nullable QuotaMeter quota;
+  private final Account account;
 
-  DeadLetters(WorkContext node, JoinWork join, RequestContext context, Executor serial) {
-    this.node = node;
-    this.group = join.getGroup();
-    this.topic = join.getDeadLetterTopic();
-    this.context = context;
+  DeadLetters(
+      LeaderRequests leaders,
+      ReceiveCall call,
+      TakeJobsRequest take,
+      Account account,
+      Executor serial) {
+    super(account.hold(Pool.HEAP));
+    this.account = account;
+    this.node = leaders.node();
+    this.group = take.getGroup();
+    this.topic = call.request.getDeadLetterTopic();
+    this.context =
+        new RequestContext(
+            call.context.caller(),
+            call.context.host(),
+            false,
+            Deadline.after(3 * PUBLISH_MAX.toSeconds(), TimeUnit.SECONDS),
+            call.context.alone(),
+            null,
+            this);
+    this.leaders = leaders;
+    this.call = call;
+    this.take = take;
     this.serial = serial;
   }
 
-  /** Fails if the worker names a topic that cannot take dead letters. */
-  CompletableFuture<?> check() {
-    return topic.isEmpty() ? CompletableFuture.completedFuture(null) : find();
+  /**
+   * Leases the events, publishes their copies, and answers the leases. It may outlast the call. If
+   * it fails, the leases expire.
+   *
+   * @param onTaken gets the leader's response or the failure, on the serial executor
+   */
+  CompletableFuture<?> copy(BiConsumer<@Nullable TakeJobsResponse, @Nullable Throwable> onTaken) {
+    return new JobBytes(this, readCapacity().relayed())
+        .reserve(take.getBytes())
+        .thenCompose(granted -> leaders.take(take, context.asking(PUBLISH_MAX)))
+        .whenCompleteAsync(onTaken, serial)
+        .thenCompose(
+            taken -> PeerCalls.all(taken.getEventsList().stream().map(this::publish).toList()))
+        .thenCompose(
+            answers ->
+                answers.isEmpty()
+                    ? CompletableFuture.completedFuture(null)
+                    : leaders.answer(
+                        LeaderRequests.answersTo(take).addAllAnswers(answers).build(), context))
+        .whenComplete(
+            (done, fault) -> {
+              ended.complete(null);
+              disown();
+              account.close();
+            });
+  }
+
+  @Override
+  protected Account account() {
+    return account;
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    account.execute(task);
+  }
+
+  @Override
+  public boolean isOver() {
+    return ended.isDone();
   }
 
   private CompletableFuture<TopicInfo> find() {
@@ -76,41 +137,24 @@ final class DeadLetters {
             });
   }
 
-  /** Whether a lease is that of a dead letter, which the worker does not know of. */
-  boolean has(AckId id) {
-    return running.contains(id);
-  }
-
-  /** Publishes an event's copy. Then it passes the answer to its lease, on the serial executor. */
-  void publish(AckId id, TopicInfo source, GrantedEvent event, Consumer<Answer.Builder> done) {
-    running.add(id);
-    int bytes = event.getSerializedSize();
-    context.account().add(bytes);
-    var unused =
-        withinQuota(bytes)
-            .thenCompose(checked -> find())
-            .thenCompose(
-                target ->
-                    node.publish()
-                        .publish(context.asking(PUBLISH_MAX), request(target, source, event)))
-            .orTimeout(2 * PUBLISH_MAX.toMillis(), TimeUnit.MILLISECONDS)
-            .whenComplete(
-                (published, fault) ->
-                    serial.execute(
-                        () -> {
-                          context.account().release(bytes);
-                          running.remove(id);
-                          done.accept(
-                              fault == null
-                                  ? WorkChecks.answer(AnswerKind.ANSWER_KIND_ACK)
-                                  : nack(fault));
-                        }));
+  private CompletableFuture<Answer> publish(GrantedEvent event) {
+    return withinQuota(event.getSerializedSize())
+        .thenCompose(checked -> find())
+        .thenCompose(
+            target ->
+                node.publish()
+                    .publish(
+                        context.asking(PUBLISH_MAX),
+                        request(target, call.readableTopic(take), event)))
+        .orTimeout(PUBLISH_MAX.toMillis(), TimeUnit.MILLISECONDS)
+        .handle(
+            (published, fault) ->
+                fault == null ? WorkChecks.answer(AnswerKind.ANSWER_KIND_ACK) : nack(fault))
+        .thenApply(answer -> answer.setReceipt(event.getReceipt()).build());
   }
 
   private CompletableFuture<Void> withinQuota(int bytes) {
-    if (quota == null) {
-      quota = node.quotas().publishes(context);
-    }
+    QuotaMeter quota = node.quotas().publishes(call.context);
     if (quota.delayMs() > 0) {
       return CompletableFuture.failedFuture(
           new FlotillaException(

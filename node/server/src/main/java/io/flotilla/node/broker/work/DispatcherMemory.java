@@ -1,80 +1,118 @@
 package io.flotilla.node.broker.work;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import io.flotilla.task.Slots;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 
-/** The heap that a node's dispatchers have for keys and for decoded batches. Thread-safe. */
+/**
+ * The heap that a node's dispatchers have for keys and for decoded batches.
+ *
+ * <p>A group with many failing keys could take all memory for keys, and keep it for hours. So each
+ * dispatcher has a fair share: equal for each user, then for its groups, then for their partitions.
+ * It may take more while there is room. If another one then cannot get its share, it must start
+ * again. Thread-safe.
+ */
 final class DispatcherMemory {
-  /** Every dispatcher may have this much for keys. Its worker's stream is charged for it. */
+  /** Every dispatcher may have this much for keys. The node that watches it is charged for it. */
   static final long OWN_KEY_BYTES = 2 << 10;
-
-  /** A dispatcher's next keys have a pool of their own, so that large groups cannot stop it. */
-  private static final long FIRST_KEY_BYTES = 32 << 10;
 
   private static final long UNIT_BYTES = 4 << 10;
 
-  private final Slots firstKeyBytes;
-  private final Slots keyBytes;
+  private final long keyBytesMax;
   private final Slots eventBytes;
 
+  // Guarded by this instance's monitor.
+  private final Map<String, Multiset<String>> holders = new HashMap<>(); // user → groups
+  private long keyBytes;
+  private boolean shareIsLacking;
+
   DispatcherMemory(long keyBytesMax, long eventBytesMax) {
-    firstKeyBytes = new Slots(keyBytesMax / 4);
-    keyBytes = new Slots(keyBytesMax - keyBytesMax / 4);
-    eventBytes = new Slots(eventBytesMax);
+    this.keyBytesMax = keyBytesMax;
+    this.eventBytes = new Slots(eventBytesMax);
   }
 
-  Share share(String user) {
-    return new Share(
-        new Reservation(firstKeyBytes, user),
-        new Reservation(keyBytes, user),
-        new Reservation(eventBytes, user));
+  Share share(String user, String group) {
+    return new Share(user, group);
+  }
+
+  private static long units(long bytes) {
+    return (Math.max(0, bytes) + UNIT_BYTES - 1) / UNIT_BYTES * UNIT_BYTES;
+  }
+
+  /** The rest is kept for those below their share, so that a restart is seldom needed. */
+  private long dividedBytes() {
+    return keyBytesMax / 4 * 3;
   }
 
   /** One dispatcher's part. A resize returns false if there is no room. Not thread-safe. */
-  static final class Share {
-    private final Reservation firstKeys;
-    private final Reservation keys;
-    private final Reservation events;
+  final class Share {
+    private final String user;
+    private final String group;
+    private long keys;
+    private long events;
 
-    private Share(Reservation firstKeys, Reservation keys, Reservation events) {
-      this.firstKeys = firstKeys;
-      this.keys = keys;
-      this.events = events;
+    private Share(String user, String group) {
+      this.user = user;
+      this.group = group;
     }
 
     boolean resizeKeys(long bytes) {
-      long shared = bytes - OWN_KEY_BYTES;
-      var unused = firstKeys.resize(Math.min(shared, FIRST_KEY_BYTES));
-      return keys.resize(shared - firstKeys.held);
+      long wanted = units(bytes - OWN_KEY_BYTES);
+      long before = keys;
+      if (wanted == before) {
+        return true;
+      }
+      synchronized (DispatcherMemory.this) {
+        setKeys(wanted);
+        boolean fair = wanted < before || wanted <= fairBytes();
+        if (keyBytes > (fair ? keyBytesMax : dividedBytes())) {
+          shareIsLacking |= fair;
+          setKeys(before);
+        }
+        return keys == wanted;
+      }
+    }
+
+    private void setKeys(long bytes) {
+      Multiset<String> groups = holders.computeIfAbsent(user, any -> HashMultiset.create());
+      groups.setCount(group, groups.count(group) + Long.signum(bytes) - Long.signum(keys));
+      if (groups.isEmpty()) {
+        holders.remove(user);
+      }
+      keyBytes += bytes - keys;
+      keys = bytes;
+    }
+
+    private long fairBytes() {
+      Multiset<String> groups = Objects.requireNonNull(holders.get(user));
+      return dividedBytes() / holders.size() / groups.elementSet().size() / groups.count(group);
+    }
+
+    /** Whether the dispatcher must end, because another one needs its memory. */
+    boolean mustYield() {
+      synchronized (DispatcherMemory.this) {
+        boolean yields = shareIsLacking && keys > 0 && keys > fairBytes() + fairBytes() / 8;
+        shareIsLacking &= !yields;
+        return yields;
+      }
     }
 
     boolean resizeEvents(long bytes) {
-      return events.resize(bytes);
+      long wanted = units(bytes);
+      if (wanted > events && !eventBytes.tryAcquire(user, wanted - events)) {
+        return false;
+      } else if (wanted < events) {
+        eventBytes.release(user, events - wanted);
+      }
+      events = wanted;
+      return true;
     }
 
     void close() {
       var unused = resizeKeys(0) && resizeEvents(0);
-    }
-  }
-
-  private static final class Reservation {
-    private final Slots slots;
-    private final String user;
-    private long held;
-
-    Reservation(Slots slots, String user) {
-      this.slots = slots;
-      this.user = user;
-    }
-
-    boolean resize(long bytes) {
-      long wanted = (Math.max(0, bytes) + UNIT_BYTES - 1) / UNIT_BYTES * UNIT_BYTES;
-      if (wanted > held && !slots.tryAcquire(user, wanted - held)) {
-        return false;
-      } else if (wanted < held) {
-        slots.release(user, held - wanted);
-      }
-      held = wanted;
-      return true;
     }
   }
 }

@@ -1,23 +1,35 @@
 package io.flotilla.node.broker.work;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.Maps;
+import io.flotilla.node.broker.request.CallAccount;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.stream.AdmittedStream;
 import io.flotilla.node.broker.stream.RequestStream;
-import io.flotilla.node.budget.Budget;
 import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.coordinator.GroupTime;
 import io.flotilla.node.core.work.WorkChanges;
+import io.flotilla.node.metrics.JobMeters;
 import io.flotilla.node.model.Owners;
 import io.flotilla.node.partition.Partition;
-import io.flotilla.proto.internal.v1.LeaseEventsRequest;
-import io.flotilla.proto.internal.v1.LeaseEventsResponse;
-import io.flotilla.proto.internal.v1.ReadFailingRequest;
-import io.flotilla.proto.internal.v1.ReadFailingResponse;
+import io.flotilla.proto.internal.v1.AnswerJobsRequest;
+import io.flotilla.proto.internal.v1.AnswerJobsResponse;
+import io.flotilla.proto.internal.v1.ReadJobsRequest;
+import io.flotilla.proto.internal.v1.ReadJobsResponse;
+import io.flotilla.proto.internal.v1.TakeJobsRequest;
+import io.flotilla.proto.internal.v1.TakeJobsResponse;
+import io.flotilla.proto.internal.v1.WatchJobsRequest;
+import io.flotilla.proto.internal.v1.WatchJobsResponse;
+import io.flotilla.proto.state.v1.Lease;
 import io.flotilla.proto.state.v1.OffsetState;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.task.Slots;
+import java.util.Collections;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 
 /**
  * The dispatchers of the partitions that this node leads: one for each work group that has workers
@@ -27,33 +39,104 @@ public final class Dispatchers {
   /** No stream pays for a dispatcher without workers, and its leases may last for a day. */
   private static final int UNATTENDED_MAX = 256;
 
-  private record Key(Partition partition, String group) {}
+  /**
+   * The most leases whose times are kept without a dispatcher. Others get their full time again.
+   */
+  private static final int KEPT_LEASES_MAX = 20_000;
+
+  /**
+   * Up to this much of a lease's time does not run without a dispatcher: the node may have hung.
+   */
+  private static final long KEPT_MS = 3_000;
+
+  record Key(Partition partition, String group) {}
+
+  /** The times that the leases of a dispatcher had left when it ended. */
+  record LeaseTimes(long term, long endedMs, Map<Lease, Long> leftMs) {}
 
   final WorkContext node;
   final GroupTime time;
-  final Budget budget;
+  final JobMeters meters;
+  final BooleanSupplier serving;
   final DispatcherMemory memory =
       new DispatcherMemory(HeapShare.WORK_KEYS.bytes(), HeapShare.WORK_EVENTS.bytes());
   final Slots unattended = new Slots(UNATTENDED_MAX);
 
   private final Map<Key, RunningDispatcher> running = new ConcurrentHashMap<>();
 
-  public Dispatchers(WorkContext node, GroupTime time, Budget budget) {
+  private final Cache<Key, LeaseTimes> leaseTimes =
+      CacheBuilder.newBuilder()
+          .concurrencyLevel(1)
+          .maximumWeight(KEPT_LEASES_MAX)
+          .weigher((Key key, LeaseTimes times) -> 2 + times.leftMs.size())
+          .build();
+
+  /**
+   * @param serving whether this node accepts calls
+   */
+  public Dispatchers(WorkContext node, GroupTime time, JobMeters meters, BooleanSupplier serving) {
     this.node = node;
-
     this.time = time;
-    this.budget = budget;
+    this.meters = meters;
+    this.serving = serving;
   }
 
-  /** Serves the stream of a worker's node. */
-  public RequestStream<LeaseEventsRequest> lease(AdmittedStream<LeaseEventsResponse> stream) {
-    return new LeaseCall(this, stream).begin();
+  /** Serves a node that waits for ready jobs. */
+  public RequestStream<WatchJobsRequest> watch(AdmittedStream<WatchJobsResponse> stream) {
+    return new WatchCall(this, stream).begin();
   }
 
-  /** Serves a node that lists failing events. */
-  public CompletableFuture<ReadFailingResponse> read(
-      ReadFailingRequest request, RequestContext context) {
-    return FailingReader.read(
+  /** Leases jobs for another node, once their bytes are reserved here. */
+  public CompletableFuture<TakeJobsResponse> takeForNode(
+      TakeJobsRequest request, RequestContext context) {
+    CallAccount account = context.account();
+    return new JobBytes(account, account.readCapacity().served())
+        .reserve(request.getBytes())
+        .thenCompose(reserved -> take(request, context));
+  }
+
+  /** Leases jobs whose bytes the caller has reserved. */
+  CompletableFuture<TakeJobsResponse> take(TakeJobsRequest request, RequestContext context) {
+    Partition partition = node.router().led(request.getPartitionId());
+    return of(partition, request.getGroup(), context.user())
+        .request(context, (dispatcher, response) -> dispatcher.take(request, response));
+  }
+
+  /** Ends or extends leases. */
+  public CompletableFuture<AnswerJobsResponse> answer(
+      AnswerJobsRequest request, RequestContext context) {
+    Partition partition = node.router().led(request.getPartitionId());
+    if (running.containsKey(new Key(partition, request.getGroup()))) {
+      return answer(partition, request, context);
+    }
+    // Only a confirmed leader may say that the group is gone.
+    return context.compose(
+        partition.end(),
+        end -> {
+          OffsetState row = partition.committedOffsets().get(request.getGroup());
+          return row != null && row.hasWork()
+              ? answer(partition, request, context)
+              : CompletableFuture.completedFuture(allInvalid(request));
+        });
+  }
+
+  private CompletableFuture<AnswerJobsResponse> answer(
+      Partition partition, AnswerJobsRequest request, RequestContext context) {
+    return of(partition, request.getGroup(), context.user())
+        .request(context, (dispatcher, response) -> dispatcher.answer(request, response));
+  }
+
+  static AnswerJobsResponse allInvalid(AnswerJobsRequest request) {
+    return AnswerJobsResponse.newBuilder()
+        .addAllResults(
+            Collections.nCopies(
+                request.getAnswersCount(), ErrorReason.ERROR_REASON_RECEIPT_INVALID))
+        .build();
+  }
+
+  /** Serves a node that lists running and failing jobs. */
+  public CompletableFuture<ReadJobsResponse> read(ReadJobsRequest request, RequestContext context) {
+    return JobReader.read(
         node.router().led(request.getPartitionId()), request, node.settings().limits(), context);
   }
 
@@ -61,9 +144,32 @@ public final class Dispatchers {
    * @param user who pays for a new dispatcher's memory and CPU time; empty without a login
    */
   RunningDispatcher of(Partition partition, String group, String user) {
-    Key key = new Key(partition, group);
-    return running.computeIfAbsent(
-        key, any -> new RunningDispatcher(this, partition, group, user, () -> running.remove(key)));
+    RunningDispatcher found =
+        running.computeIfAbsent(
+            new Key(partition, group), key -> new RunningDispatcher(this, key, user));
+    found.chargeTo(user);
+    return found;
+  }
+
+  /** Each retry or skip ends a dispatcher. That must not keep a lease from expiring. */
+  void ended(Key key, LeaseTimes times) {
+    if (!times.leftMs.isEmpty() && key.partition.leads()) {
+      leaseTimes.put(key, times);
+    }
+    running.remove(key);
+  }
+
+  /**
+   * The times for a new dispatcher. Another leader may have extended the leases of an older term.
+   */
+  Map<Lease, Long> takeLeaseTimes(Key key, long term) {
+    LeaseTimes kept = leaseTimes.asMap().remove(key);
+    if (kept == null || kept.term != term) {
+      return Map.of();
+    }
+    long passedMs = WorkContext.nowMs() - kept.endedMs;
+    return Map.copyOf(
+        Maps.transformValues(kept.leftMs, ms -> Math.max(ms - passedMs, Math.min(ms, KEPT_MS))));
   }
 
   /** Ends the leases and settles the removed events of a group that may have no worker. */

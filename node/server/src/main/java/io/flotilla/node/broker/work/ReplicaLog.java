@@ -2,13 +2,17 @@ package io.flotilla.node.broker.work;
 
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.work.WorkRows;
+import io.flotilla.node.metrics.JobMeters;
 import io.flotilla.node.model.Isolation;
 import io.flotilla.node.partition.LogCursor;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.ReadResult;
 import io.flotilla.node.queue.WorkLog;
+import io.flotilla.node.queue.WorkLog.Result;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.PartitionState;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /** A dispatcher's view of its partition on this node. Confined to that dispatcher. */
@@ -21,7 +25,8 @@ final class ReplicaLog implements WorkLog {
   private final LogCursor tail; // It waits for new events while the reader loads old ones.
   private final int recoveries;
   private final Runnable onLoaded;
-  private final DispatcherMemory.Share memory;
+  private final JobMeters.OfGroup meters;
+  final DispatcherMemory.Share memory;
 
   ReplicaLog(Dispatchers all, Partition partition, String group, String user, Runnable onLoaded) {
     this.partition = partition;
@@ -29,7 +34,8 @@ final class ReplicaLog implements WorkLog {
     this.reader = partition.open(0, Isolation.READ_COMMITTED, user);
     this.tail = partition.open(0, Isolation.READ_COMMITTED, user);
     this.onLoaded = onLoaded;
-    this.memory = all.memory.share(user);
+    this.memory = all.memory.share(user, group);
+    this.meters = all.meters.of(group);
     RaftGroupInfo raftGroup = all.node.router().group(partition.id());
     this.recoveries = raftGroup == null ? 0 : raftGroup.recoveries();
   }
@@ -84,6 +90,21 @@ final class ReplicaLog implements WorkLog {
   @Override
   public boolean hasCapacityForEvents(long bytes) {
     return memory.resizeEvents(bytes);
+  }
+
+  @Override
+  public void ended(Result result, long ms) {
+    LongAdder count =
+        switch (result) {
+          case ACK -> meters.acks();
+          case NACK -> meters.nacks();
+          case RELEASE -> meters.releases();
+          case EXPIRED -> meters.expiries();
+        };
+    count.increment();
+    if (result == Result.ACK || result == Result.NACK) {
+      meters.time().record(ms, TimeUnit.MILLISECONDS);
+    }
   }
 
   void close() {

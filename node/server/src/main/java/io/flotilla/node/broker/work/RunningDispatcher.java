@@ -2,6 +2,7 @@ package io.flotilla.node.broker.work;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.broker.stream.CallThreads;
@@ -11,38 +12,39 @@ import io.flotilla.node.budget.Account;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Owners;
 import io.flotilla.node.partition.Partition;
+import io.flotilla.node.queue.Receipt;
 import io.flotilla.node.queue.WorkDispatcher;
-import io.flotilla.proto.internal.v1.LeaseEventsRequest;
-import io.flotilla.proto.internal.v1.LeaseEventsResponse;
 import io.flotilla.proto.state.v1.AppendOutcome;
-import io.flotilla.proto.state.v1.Lease;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.WorkCommand;
 import io.flotilla.proto.types.v1.ErrorReason;
-import java.time.Duration;
-import java.util.List;
-import java.util.Map;
+import java.security.SecureRandom;
 import java.util.OptionalLong;
-import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a {@link WorkDispatcher} on the call threads: proposes its commands, keeps its timers, and
- * asks the coordinator about absent workers. It ends at the first failure, or when it is idle.
- * Thread-safe; its work runs on its own serial executor.
+ * Runs a {@link WorkDispatcher} on the call threads: proposes its commands, and keeps its timers.
+ * It ends at the first failure, or when it is idle. Thread-safe; its work runs on its own serial
+ * executor.
  */
 final class RunningDispatcher {
   private static final Logger LOG = LoggerFactory.getLogger(RunningDispatcher.class);
   private static final long RETRY_MS = 50;
-  private static final long MEMBERS_MS = 200;
+
   private static final long SUCCESSOR_MS = 1_000;
   private static final long PERMIT_MS = 10_000;
-  private static final Duration ASKING_MAX = Duration.ofSeconds(5);
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  private static final class Response<T> extends CompletableFuture<T>
+      implements WorkDispatcher.Response<T> {}
 
   private final Dispatchers all;
   private final Partition partition;
@@ -52,50 +54,52 @@ final class RunningDispatcher {
   private final Executor serial;
   private final ReplicaLog log;
   private final WorkDispatcher dispatcher;
-  private final Runnable onEnd;
+  private final long term;
   private Alarm alarm = () -> {};
   private long alarmMs = Long.MAX_VALUE;
-  private long permittedMs = LeaderLinks.nowMs() - PERMIT_MS;
+  private long permittedMs = WorkContext.nowMs() - PERMIT_MS;
   private boolean stepDue;
   private boolean proposing;
-  private boolean asking;
+
   private @Nullable String slotOwner; // if it has a slot for dispatchers without workers
   private @Nullable FlotillaException ended;
 
-  RunningDispatcher(
-      Dispatchers all, Partition partition, String group, String user, Runnable onEnd) {
+  RunningDispatcher(Dispatchers all, Dispatchers.Key key, String user) {
     this.all = all;
-    this.partition = partition;
-    this.group = group;
+    this.partition = key.partition();
+    this.group = key.group();
     this.user = user;
-    this.onEnd = onEnd;
-    // It holds nothing in the budget, so there is nothing to disconnect.
-    this.account =
-        user.isEmpty()
-            ? all.budget.unlimited("work groups", () -> {})
-            : all.budget.user(user, () -> {});
+    this.term = partition.term();
+    this.account = all.node.account(user, () -> {}); // It holds nothing, so it is never evicted.
     this.serial = new SerialExecutor(account, this::end, () -> {});
     this.log = new ReplicaLog(all, partition, group, user, this::loaded);
+    byte[] secret = new byte[Receipt.KEY_BYTES];
+    RANDOM.nextBytes(secret);
     this.dispatcher =
-        new WorkDispatcher(partition.id().partition(), log, all.node.settings().limits());
+        new WorkDispatcher(
+            partition.id(),
+            log,
+            all.node.settings().limits(),
+            ByteString.copyFrom(secret),
+            all.takeLeaseTimes(key, term));
   }
 
-  static LeaseEventsResponse failure(LeaseEventsRequest request, FlotillaException why) {
-    return LeaseEventsResponse.newBuilder()
-        .setPartitionId(request.getPartitionId())
-        .setEpoch(request.getEpoch())
-        .setFailure(StatusMapper.toFailure(why))
-        .build();
+  /** Passes a request on. It is dropped if it still waits at the deadline. */
+  <T> CompletableFuture<T> request(
+      RequestContext context, BiConsumer<WorkDispatcher, WorkDispatcher.Response<T>> request) {
+    Response<T> response = new Response<>();
+    execute(running -> request.accept(running, response), response::completeExceptionally);
+    return response.orTimeout(context.left().toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  void receive(Consumer<LeaseEventsResponse> link, LeaseEventsRequest request) {
+  void execute(Consumer<WorkDispatcher> action, Consumer<FlotillaException> ifEnded) {
     serial.execute(
         () -> {
           if (ended == null) {
-            dispatcher.receive(link, request);
+            action.accept(dispatcher);
             stepSoon();
-          } else if (request.hasAttach()) {
-            link.accept(failure(request, ended));
+          } else {
+            ifEnded.accept(ended);
           }
         });
   }
@@ -113,11 +117,10 @@ final class RunningDispatcher {
   }
 
   /** The first step waits, so that a failure that lasts causes no busy loop. */
-  private void continueLeases(Map<Lease, Long> startedMs) {
+  private void wakeLater() {
     serial.execute(
         () -> {
-          dispatcher.continueLeases(startedMs);
-          long nowMs = LeaderLinks.nowMs();
+          long nowMs = WorkContext.nowMs();
           wakeAt(nowMs + SUCCESSOR_MS, nowMs);
         });
   }
@@ -143,13 +146,16 @@ final class RunningDispatcher {
     if (ended != null) {
       return;
     }
-    if (!partition.leads()) {
+    if (log.memory.mustYield()) {
+      throw FlotillaException.notLeader("other work groups need the dispatcher's memory", null);
+    }
+    if (!partition.leads() || partition.term() != term) {
       throw FlotillaException.notLeader(
           "this node no longer leads partition " + partition.id(), null);
     }
     long lagMs = all.time.lagMs(); // First: the time may catch up at any moment.
     OptionalLong unixMs = all.time.dueMs();
-    long nowMs = LeaderLinks.nowMs();
+    long nowMs = WorkContext.nowMs();
     if (unixMs.isEmpty()) {
       wakeAt(nowMs + RETRY_MS, nowMs);
       return;
@@ -158,15 +164,12 @@ final class RunningDispatcher {
       permittedMs = nowMs;
       account.permitted();
     }
-    WorkCommand command = dispatcher.step(nowMs, unixMs.getAsLong(), lagMs);
-    boolean stays = mayStay();
-    if (stays) {
-      askForMembers();
-    }
+    WorkCommand command =
+        dispatcher.step(nowMs, unixMs.getAsLong(), lagMs, all.serving.getAsBoolean());
     if (command != null) {
       proposing = true;
       propose(OffsetCommand.newBuilder().setGroup(group).setWork(command).build());
-    } else if (!stays) {
+    } else if (!mayStay()) {
       close(FlotillaException.notLeader("the dispatcher had no workers", null));
     } else {
       wakeAt(dispatcher.wakeMs(), nowMs);
@@ -176,11 +179,11 @@ final class RunningDispatcher {
     }
   }
 
-  /** Without a slot, its leases stay stored until a worker attaches, or a slot is free. */
+  /** Without a slot, its leases stay stored until a worker calls, or a slot is free. */
   private boolean mayStay() {
-    if (dispatcher.hasWorkers() || dispatcher.isIdle()) {
+    if (dispatcher.hasCallers() || !dispatcher.hasLeases()) {
       releaseSlot();
-      return dispatcher.hasWorkers();
+      return dispatcher.hasCallers();
     }
     OffsetState row = slotOwner == null ? log.row() : null;
     if (row != null) { // The stored owner is known also if no worker has started this dispatcher.
@@ -240,48 +243,18 @@ final class RunningDispatcher {
     }
   }
 
-  /** A worker without a stream here may have resumed elsewhere. Only its coordinator knows. */
-  private void askForMembers() {
-    List<Long> absent = asking ? List.of() : dispatcher.absentMembers();
-    if (absent.isEmpty()) {
-      return;
-    }
-    asking = true;
-    var unused =
-        all.node
-            .groups()
-            .presentMembers(group, absent, RequestContext.ofNode(ASKING_MAX, account))
-            .whenComplete((present, fault) -> serial.execute(() -> heardOf(absent, present)));
-  }
-
-  /** Without a response, the coordinator is asked again. */
-  private void heardOf(List<Long> absent, @Nullable Set<Long> present) {
-    if (present != null && present.size() < absent.size()) {
-      dispatcher.gone(absent.stream().filter(member -> !present.contains(member)).toList());
-      stepSoon();
-    }
-    CallThreads.after(
-        MEMBERS_MS,
-        serial,
-        () -> {
-          asking = false;
-          stepSoon();
-        });
-  }
-
   private void end(Throwable thrown) {
     end(thrown, user);
   }
 
-  /** Each retry or skip ends a dispatcher. Regular ones must not keep a lease from expiring. */
+  /** Another dispatcher follows, if leases have to expire. */
   private void end(Throwable thrown, String nextUser) {
     if (ended != null) {
       return;
     }
     close(thrown);
-    Map<Lease, Long> startedMs = dispatcher.leasesStartedMs();
-    if (!startedMs.isEmpty() && partition.leads()) {
-      all.of(partition, group, nextUser).continueLeases(startedMs);
+    if (dispatcher.hasLeases() && partition.leads()) {
+      all.of(partition, group, nextUser).wakeLater();
     }
   }
 
@@ -293,11 +266,13 @@ final class RunningDispatcher {
           group,
           partition.id());
     }
-    // Whatever the cause, the workers attach again.
+    // Whatever the cause, the nodes repeat their requests.
     ended = FlotillaException.notLeader(String.valueOf(why.getMessage()), null);
-    onEnd.run();
+    all.ended(
+        new Dispatchers.Key(partition, group),
+        new Dispatchers.LeaseTimes(term, WorkContext.nowMs(), dispatcher.leasesLeftMs()));
     alarm.cancel();
-    dispatcher.close(StatusMapper.toFailure(ended));
+    dispatcher.close(ended);
     log.close();
     releaseSlot();
     account.close();

@@ -1,37 +1,150 @@
 package io.flotilla.node.broker.work;
 
+import com.google.common.collect.Maps;
 import io.flotilla.node.broker.access.Admission;
+import io.flotilla.node.broker.group.JoinChecks;
 import io.flotilla.node.broker.group.OffsetRouting;
 import io.flotilla.node.broker.request.PageToken;
-import io.flotilla.node.broker.stream.RequestStream;
-import io.flotilla.node.broker.stream.ResponseStream;
-import io.flotilla.proto.v1.ListFailingRequest;
-import io.flotilla.proto.v1.ListFailingResponse;
+import io.flotilla.node.broker.request.PeerCalls;
+import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.broker.stream.QuotaMeter;
+import io.flotilla.node.model.FeatureLevel;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.internal.v1.ReportWorkersRequest;
+import io.flotilla.proto.internal.v1.ReportedWorker;
+import io.flotilla.proto.state.v1.JoinMember;
+import io.flotilla.proto.state.v1.WorkKind;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.v1.ListJobsRequest;
+import io.flotilla.proto.v1.ListJobsResponse;
+import io.flotilla.proto.v1.PauseGroupRequest;
+import io.flotilla.proto.v1.PauseGroupResponse;
+import io.flotilla.proto.v1.ReceiveRequest;
+import io.flotilla.proto.v1.ReceiveResponse;
 import io.flotilla.proto.v1.RetryEventsRequest;
 import io.flotilla.proto.v1.RetryEventsResponse;
+import io.flotilla.proto.v1.SettleRequest;
+import io.flotilla.proto.v1.SettleResponse;
 import io.flotilla.proto.v1.SkipEventsRequest;
 import io.flotilla.proto.v1.SkipEventsResponse;
-import io.flotilla.proto.v1.WorkRequest;
-import io.flotilla.proto.v1.WorkResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 
-/** Opens the streams of workers, and lists, retries and skips failing events. Thread-safe. */
+/** The entry methods of work groups, for workers and for operators. Thread-safe. */
 public final class WorkApi {
+  private static final JoinMember WORK =
+      JoinMember.newBuilder().setWork(WorkKind.getDefaultInstance()).build();
+
+  /** If the coordinator takes longer, a worker that has stopped stays listed for a while. */
+  private static final Duration STOPPING_MAX = Duration.ofSeconds(2);
+
   private final WorkContext node;
-  private final FailingCalls failing;
+  private final LeaderRequests leaders;
+  private final OperatorCalls operator;
 
-  public WorkApi(WorkContext node, PageToken pages, OffsetRouting offsets) {
+  /** Each is charged to its user. */
+  private final Map<ReceiveQueue.Key, ReceiveQueue> queues = new ConcurrentHashMap<>();
+
+  public WorkApi(
+      WorkContext node, Dispatchers dispatchers, PageToken pages, OffsetRouting offsets) {
     this.node = node;
-    this.failing = new FailingCalls(node, pages, offsets);
+    this.leaders = new LeaderRequests(node, dispatchers);
+    this.operator = new OperatorCalls(node, pages, offsets);
   }
 
-  public RequestStream<WorkRequest> work(Admission call, ResponseStream<WorkResponse> responses) {
-    return new WorkCall(node, call.exchange(WorkRequest.getDescriptor(), responses)).begin();
+  public CompletableFuture<ReceiveResponse> receive(Admission call, ReceiveRequest request) {
+    return call.serve(
+        request,
+        context -> {
+          WorkChecks.receive(request, context.caller());
+          FeatureLevel.require(WORK, node.router().image().featureLevel());
+          CompletableFuture<ReceiveResponse> result = new CompletableFuture<>();
+          enqueue(request, context, call.quota(), result);
+          return result;
+        });
   }
 
-  public CompletableFuture<ListFailingResponse> listFailing(
-      Admission call, ListFailingRequest request) {
-    return call.serve(request, context -> failing.list(request, context));
+  private void enqueue(
+      ReceiveRequest request,
+      RequestContext context,
+      QuotaMeter quota,
+      CompletableFuture<ReceiveResponse> result) {
+    var subject =
+        subject(request.getGroup(), context)
+            .addAllTopics(new TreeSet<>(request.getTopicsList()))
+            .setUnordered(request.getUnordered());
+    ReceiveQueue queue = queue(subject, context);
+    queue.add(
+        new ReceiveCall(queue, request, context, quota, result),
+        () -> enqueue(request, context, quota, result));
+  }
+
+  private ReportWorkersRequest.Builder subject(String group, RequestContext context) {
+    return ReportWorkersRequest.newBuilder()
+        .setGroup(group)
+        .setOwner(context.caller().owner())
+        .setNodeId(node.router().nodeId());
+  }
+
+  private ReceiveQueue queue(ReportWorkersRequest.Builder subject, RequestContext context) {
+    return queues.computeIfAbsent(
+        new ReceiveQueue.Key(
+            subject.build(), JoinChecks.denied(subject.getTopicsList(), context.caller())),
+        key -> new ReceiveQueue(leaders, key, context, () -> queues.remove(key)));
+  }
+
+  public CompletableFuture<SettleResponse> settle(Admission call, SettleRequest request) {
+    return call.serve(request, context -> settle(request, context));
+  }
+
+  private CompletableFuture<SettleResponse> settle(SettleRequest request, RequestContext context) {
+    FeatureLevel.require(WORK, node.router().image().featureLevel());
+    CompletableFuture<SettleResponse> settled = new SettleCall(leaders, request, context).run();
+    String worker = WorkChecks.worker(request.getWorker(), context);
+    if (request.getStopping()) {
+      return settled.thenCombine(
+          stop(request.getGroup(), worker, context), (response, stopped) -> response);
+    }
+    if (request.getExtendCount() > 0) {
+      queue(subject(request.getGroup(), context), context).keepListed(worker, context);
+    }
+    return settled;
+  }
+
+  private CompletableFuture<?> stop(String group, String worker, RequestContext context) {
+    var report =
+        subject(group, context).addWorkers(ReportedWorker.newBuilder().setName(worker)).build();
+    var own =
+        Maps.filterKeys(
+            queues,
+            key ->
+                key.subject().getGroup().equals(group)
+                    && key.subject().getOwner() == report.getOwner());
+    return PeerCalls.all(own.values().stream().map(queue -> queue.stop(worker)).toList())
+        .thenCompose(stopped -> node.groups().report(report, context.asking(STOPPING_MAX)))
+        .orTimeout(STOPPING_MAX.toMillis(), TimeUnit.MILLISECONDS)
+        .handle((state, fault) -> fault == null);
+  }
+
+  /** Fails the waiting calls, so that their workers turn to other nodes. */
+  public void leave() {
+    var why =
+        new FlotillaException(ErrorReason.ERROR_REASON_SHUTTING_DOWN, "the node is shutting down");
+    queues.values().forEach(queue -> queue.close(why));
+  }
+
+  public CompletableFuture<PauseGroupResponse> pauseGroup(
+      Admission call, PauseGroupRequest request) {
+    return call.serve(request, context -> operator.pause(request, context));
+  }
+
+  public CompletableFuture<ListJobsResponse> listJobs(Admission call, ListJobsRequest request) {
+    return call.serve(request, context -> operator.list(request, context));
   }
 
   public CompletableFuture<RetryEventsResponse> retryEvents(
@@ -39,10 +152,19 @@ public final class WorkApi {
     return call.serve(
         request,
         context ->
-            failing
-                .resolve(request.getGroup(), request.getSelection(), false, context)
+            operator
+                .resolve(
+                    request.getGroup(),
+                    request.getSelection(),
+                    request.getReopenList(),
+                    false,
+                    context)
                 .thenApply(
-                    count -> RetryEventsResponse.newBuilder().setChangedEvents(count).build()));
+                    done ->
+                        RetryEventsResponse.newBuilder()
+                            .setChangedEvents(done.getChangedEvents())
+                            .setRemovedEvents(done.getRemovedEvents())
+                            .build()));
   }
 
   public CompletableFuture<SkipEventsResponse> skipEvents(
@@ -50,9 +172,12 @@ public final class WorkApi {
     return call.serve(
         request,
         context ->
-            failing
-                .resolve(request.getGroup(), request.getSelection(), true, context)
+            operator
+                .resolve(request.getGroup(), request.getSelection(), List.of(), true, context)
                 .thenApply(
-                    count -> SkipEventsResponse.newBuilder().setChangedEvents(count).build()));
+                    done ->
+                        SkipEventsResponse.newBuilder()
+                            .setChangedEvents(done.getChangedEvents())
+                            .build()));
   }
 }

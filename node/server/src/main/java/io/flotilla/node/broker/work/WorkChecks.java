@@ -1,61 +1,72 @@
 package io.flotilla.node.broker.work;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.node.broker.group.JoinChecks;
+import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.broker.request.FieldChecks;
+import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.core.group.TopicPattern;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.TopicName;
-import io.flotilla.node.queue.AckId;
 import io.flotilla.proto.internal.v1.Answer;
 import io.flotilla.proto.internal.v1.AnswerKind;
 import io.flotilla.proto.internal.v1.RetryPolicy;
 import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.StartFrom;
 import io.flotilla.proto.v1.JoinGroup;
-import io.flotilla.proto.v1.JoinWork;
 import io.flotilla.proto.v1.Nack;
+import io.flotilla.proto.v1.ReceiveRequest;
+import io.flotilla.proto.v1.SettleRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
 
 /** Validates and interprets the requests of workers. Stateless. */
 final class WorkChecks {
-  /** The most ack ids in one request. */
-  static final int IDS_MAX = 10_000;
-
-  private static final int CONCURRENCY_MAX = 5_000;
+  private static final int ANSWERS_MAX = 10_000;
+  private static final int JOBS_MAX = 1_000;
+  private static final int WAIT_MS_MAX = 20_000;
   private static final int LEASE_MS_MIN = 100;
   private static final int LEASE_MS_MAX = 86_400_000;
-  private static final int LEASE_MS_DEFAULT = 600_000;
+  private static final int LEASE_MS_DEFAULT = 60_000;
   private static final int ATTEMPTS_MAX = 1_000_000;
   private static final int ATTEMPTS_DEFAULT = 10;
   private static final int BACKOFF_MS_MAX = 604_800_000;
   private static final int MIN_BACKOFF_MS_DEFAULT = 1_000;
   private static final int MAX_BACKOFF_MS_DEFAULT = 300_000;
-  private static final int REASON_CHARS_MAX = 200;
+  private static final int REASON_BYTES_MAX = 4 << 10;
 
   private WorkChecks() {}
 
-  /** The part of a join that workers have in common with consumers. */
-  static JoinGroup asMember(JoinWork join) {
-    Position earliest = Position.newBuilder().setKind(StartFrom.START_FROM_EARLIEST).build();
-    return JoinGroup.newBuilder()
-        .setGroup(join.getGroup())
-        .addAllTopics(join.getTopicsList())
-        .setStart(join.hasStart() ? join.getStart() : earliest)
-        .setClientId(join.getClientId())
-        .setSessionTimeoutMs(join.getSessionTimeoutMs())
-        .setSessionToken(join.getSessionToken())
-        .build();
+  static Position start(ReceiveRequest request) {
+    return request.hasStart()
+        ? request.getStart()
+        : Position.newBuilder().setKind(StartFrom.START_FROM_EARLIEST).build();
   }
 
-  static void join(JoinWork join) {
-    JoinChecks.join(asMember(join));
-    FieldChecks.zeroTo("concurrency", join.getConcurrency(), CONCURRENCY_MAX);
-    FieldChecks.zeroTo("lease_ms", join.getLeaseMs(), LEASE_MS_MAX);
-    FieldChecks.zeroTo("max_attempts", join.getMaxAttempts(), ATTEMPTS_MAX);
-    FieldChecks.zeroTo("min_backoff_ms", join.getMinBackoffMs(), BACKOFF_MS_MAX);
-    FieldChecks.zeroTo("max_backoff_ms", join.getMaxBackoffMs(), BACKOFF_MS_MAX);
-    FieldChecks.zeroTo("the number of in_progress", join.getInProgressCount(), IDS_MAX);
-    FieldChecks.notNegative("resume_count", join.getResumeCount());
-    RetryPolicy policy = policy(join);
+  static String worker(String name, RequestContext context) {
+    return name.isEmpty() ? context.host() + ":" + context.account().remotePort() : name;
+  }
+
+  /** Validates and authorizes a request. */
+  static void receive(ReceiveRequest request, Caller caller) {
+    JoinGroup asMember =
+        JoinGroup.newBuilder()
+            .setGroup(request.getGroup())
+            .addAllTopics(request.getTopicsList())
+            .setStart(start(request))
+            .build();
+    JoinChecks.join(asMember);
+    JoinChecks.authorize(asMember, caller);
+    JoinChecks.text("worker", request.getWorker());
+    FieldChecks.zeroTo("max_jobs", request.getMaxJobs(), JOBS_MAX);
+    FieldChecks.zeroTo("wait_ms", request.getWaitMs(), WAIT_MS_MAX);
+    FieldChecks.zeroTo("lease_ms", request.getLeaseMs(), LEASE_MS_MAX);
+    FieldChecks.zeroTo("max_attempts", request.getMaxAttempts(), ATTEMPTS_MAX);
+    FieldChecks.zeroTo("min_backoff_ms", request.getMinBackoffMs(), BACKOFF_MS_MAX);
+    FieldChecks.zeroTo("max_backoff_ms", request.getMaxBackoffMs(), BACKOFF_MS_MAX);
+
+    RetryPolicy policy = policy(request);
     if (policy.getLeaseMs() < LEASE_MS_MIN) {
       throw FlotillaException.invalid("lease_ms must be 0, or at least " + LEASE_MS_MIN);
     }
@@ -64,32 +75,26 @@ final class WorkChecks {
           "max_backoff_ms is %d, less than min_backoff_ms of %d"
               .formatted(policy.getMaxBackoffMs(), policy.getMinBackoffMs()));
     }
-    if (!join.getSessionToken().isEmpty() && join.getResumeCount() == 0) {
-      throw FlotillaException.invalid(
-          "session_token requires resume_count: 1 for the first try, and higher for"
-              + " each later one");
-    }
-    if (!join.getInProgressList().stream().allMatch(id -> AckId.parse(id) != null)) {
-      throw FlotillaException.invalid("in_progress has a text that is no ack id");
-    }
+
     if (policy.getHasDeadLetterTopic()) {
-      String topic = join.getDeadLetterTopic();
+      String topic = request.getDeadLetterTopic();
       TopicName.check(topic);
-      if (join.getTopicsList().stream().anyMatch(one -> new TopicPattern(one).matches(topic))) {
+      if (request.getTopicsList().stream().anyMatch(one -> new TopicPattern(one).matches(topic))) {
         throw FlotillaException.invalid(
             "dead_letter_topic \"" + topic + "\" matches topics, so its events would come back");
       }
     }
   }
 
-  static RetryPolicy policy(JoinWork join) {
-    int minBackoffMs = or(join.getMinBackoffMs(), MIN_BACKOFF_MS_DEFAULT);
+  static RetryPolicy policy(ReceiveRequest request) {
+    int minBackoffMs = or(request.getMinBackoffMs(), MIN_BACKOFF_MS_DEFAULT);
     return RetryPolicy.newBuilder()
-        .setLeaseMs(or(join.getLeaseMs(), LEASE_MS_DEFAULT))
-        .setMaxAttempts(or(join.getMaxAttempts(), ATTEMPTS_DEFAULT))
+        .setLeaseMs(or(request.getLeaseMs(), LEASE_MS_DEFAULT))
+        .setMaxAttempts(or(request.getMaxAttempts(), ATTEMPTS_DEFAULT))
         .setMinBackoffMs(minBackoffMs)
-        .setMaxBackoffMs(or(join.getMaxBackoffMs(), Math.max(minBackoffMs, MAX_BACKOFF_MS_DEFAULT)))
-        .setHasDeadLetterTopic(!join.getDeadLetterTopic().isEmpty())
+        .setMaxBackoffMs(
+            or(request.getMaxBackoffMs(), Math.max(minBackoffMs, MAX_BACKOFF_MS_DEFAULT)))
+        .setHasDeadLetterTopic(!request.getDeadLetterTopic().isEmpty())
         .build();
   }
 
@@ -97,16 +102,44 @@ final class WorkChecks {
     return value == 0 ? otherwise : value;
   }
 
-  static Answer.Builder nack(Nack nack) {
+  /** Validates a request, and returns its answers. */
+  static List<Answer> answers(SettleRequest request) {
+    JoinChecks.group(request.getGroup());
+    JoinChecks.text("worker", request.getWorker());
+    FieldChecks.zeroTo(
+        "the number of receipts",
+        request.getAckCount()
+            + request.getNackCount()
+            + request.getExtendCount()
+            + request.getReleaseCount(),
+        ANSWERS_MAX);
+    List<Answer> all = new ArrayList<>();
+    BiConsumer<List<String>, AnswerKind> add =
+        (receipts, kind) -> receipts.forEach(one -> all.add(answer(kind).setReceipt(one).build()));
+    add.accept(request.getExtendList(), AnswerKind.ANSWER_KIND_EXTEND);
+    add.accept(request.getAckList(), AnswerKind.ANSWER_KIND_ACK);
+    request.getNackList().forEach(one -> all.add(nack(one).setReceipt(one.getReceipt()).build()));
+    add.accept(request.getReleaseList(), AnswerKind.ANSWER_KIND_RELEASE);
+    return all;
+  }
+
+  private static Answer.Builder nack(Nack nack) {
     FieldChecks.zeroTo("backoff_ms", nack.getBackoffMs(), BACKOFF_MS_MAX);
     Answer.Builder answer = nack(nack.getReason()).setNoRetry(nack.getNoRetry());
     return nack.hasBackoffMs() ? answer.setBackoffMs(nack.getBackoffMs()) : answer;
   }
 
+  /** A stack trace has its error first in Java, and last in Python. So the middle is left out. */
   static Answer.Builder nack(String reason) {
-    StringBuilder cut = new StringBuilder();
-    reason.codePoints().limit(REASON_CHARS_MAX).forEach(cut::appendCodePoint);
-    return answer(AnswerKind.ANSWER_KIND_NACK).setReason(cut.toString());
+    ByteString bytes = ByteString.copyFromUtf8(reason);
+    int half = REASON_BYTES_MAX / 2 - 8; // A character that is cut becomes up to three others.
+    String kept =
+        bytes.size() <= REASON_BYTES_MAX
+            ? reason
+            : bytes.substring(0, half).toStringUtf8()
+                + " ... "
+                + bytes.substring(bytes.size() - half).toStringUtf8();
+    return answer(AnswerKind.ANSWER_KIND_NACK).setReason(kept);
   }
 
   static Answer.Builder answer(AnswerKind kind) {

@@ -4,6 +4,8 @@ import io.flotilla.node.broker.group.GroupCalls;
 import io.flotilla.node.broker.publish.PublishForCaller;
 import io.flotilla.node.broker.quota.Quotas;
 import io.flotilla.node.broker.request.BrokerSettings;
+import io.flotilla.node.budget.Account;
+import io.flotilla.node.budget.Budget;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.Traces;
 
@@ -14,4 +16,15 @@ public record WorkContext(
     PublishForCaller publish,
     Quotas quotas,
     BrokerSettings settings,
-    Traces traces) {}
+    Traces traces,
+    Budget budget) {
+  /** The monotonic clock. */
+  static long nowMs() {
+    return Math.floorDiv(System.nanoTime(), 1_000_000);
+  }
+
+  /** Opens an account for work that outlasts its call. The user is empty without a login. */
+  Account account(String user, Runnable evicted) {
+    return user.isEmpty() ? budget.unlimited("work groups", evicted) : budget.user(user, evicted);
+  }
+}

@@ -1,7 +1,7 @@
 /**
- * Work groups. {@link io.flotilla.node.broker.work.WorkCall} serves a worker, on any node. It
- * reaches each partition's leader by a {@link io.flotilla.node.broker.work.LeaseCall}, where a
- * {@link io.flotilla.node.broker.work.RunningDispatcher} leases the events.
+ * Work groups. A worker's calls wait in a {@link io.flotilla.node.broker.work.ReceiveQueue}, on any
+ * node. That takes jobs from each partition's leader, where a {@link
+ * io.flotilla.node.broker.work.RunningDispatcher} leases the events.
  */
 @NullMarked
 package io.flotilla.node.broker.work;

@@ -12,9 +12,12 @@ import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
+import io.flotilla.proto.internal.v1.ReportWorkersRequest;
+import io.flotilla.proto.internal.v1.ReportWorkersResponse;
 import io.flotilla.proto.internal.v1.SessionJoin;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
+import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.task.Slots;
 import java.time.Duration;
 import java.util.List;
@@ -92,8 +95,28 @@ public final class GroupCoordinators {
                 .thenApply(
                     outcome -> {
                       shard.kafka.applied(command);
+                      shard.work.applied(command);
                       return outcome;
                     }));
+  }
+
+  /** Serves a node whose clients are workers. */
+  public CompletableFuture<ReportWorkersResponse> report(ReportWorkersRequest request) {
+    GroupShard shard = shard(request.getGroup());
+    // Patterns are matched on this thread, so that their user pays.
+    List<GroupTopic> topics =
+        shard.subscriptions.topicsWithoutRacks(shard.metadata(), request.getTopicsList());
+    return shard.context.serve(
+        request.getOwner(),
+        true,
+        request.getSerializedSize(),
+        () -> shard.work.report(request, topics));
+  }
+
+  /** The members of a group whose coordinator this node leads, or its listed workers. */
+  public int memberCount(GroupImage group) {
+    String name = group.state().getName();
+    return group.members().size() + shard(name).work.count(name);
   }
 
   /** Serves a Kafka client. Completes on the coordinators' thread. */

@@ -31,9 +31,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The consumer groups of one coordinator. {@link GrpcCoordinator} and {@link KafkaCoordinator}
- * serve their members, and use this class to read and change the stored groups. It also tells
- * groups of new topics, and expires unused groups. Confined to flotilla-coordinator.
+ * The consumer groups of one coordinator. {@link GrpcCoordinator}, {@link KafkaCoordinator} and
+ * {@link WorkCoordinator} serve their members, and use this class to read and change the stored
+ * groups. It also tells groups of new topics, and expires unused groups. Confined to
+ * flotilla-coordinator.
  */
 final class GroupShard implements Shard {
   private static final Logger LOG = LoggerFactory.getLogger(GroupShard.class);
@@ -55,6 +56,7 @@ final class GroupShard implements Shard {
   final Subscriptions subscriptions = new Subscriptions();
   final GrpcCoordinator grpc;
   final KafkaCoordinator kafka;
+  final WorkCoordinator work;
 
   /** The bytes of members that are not stored yet, for all coordinators. */
   final Slots joining;
@@ -88,6 +90,7 @@ final class GroupShard implements Shard {
     this.refreshPauseEndMs = nowMs();
     this.timers = context.newTimers();
     this.updates = new TopicUpdates(context.number(), subscriptions, context.time(), this::propose);
+    this.work = new WorkCoordinator(this);
     this.grpc = new GrpcCoordinator(this);
     this.kafka = new KafkaCoordinator(this, retention);
     this.expiredNanos = context.time().nanos();
@@ -98,6 +101,7 @@ final class GroupShard implements Shard {
     scheduleExpiry();
     grpc.lead();
     kafka.lead();
+    work.lead();
     refreshTopics();
   }
 
@@ -105,6 +109,7 @@ final class GroupShard implements Shard {
   public void follow() {
     grpc.follow();
     kafka.follow();
+    work.follow();
     updates.clear();
     rebalancingSinceNanos.clear();
   }

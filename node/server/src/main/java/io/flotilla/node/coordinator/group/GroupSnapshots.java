@@ -1,14 +1,12 @@
 package io.flotilla.node.coordinator.group;
 
 import io.flotilla.node.core.group.GroupImage;
-import io.flotilla.node.queue.Hashes;
 import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.MemberState;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -35,13 +33,13 @@ final class GroupSnapshots {
   }
 
   /** Leaves out topics, subscriptions and history, which may take megabytes. */
-  private static ConsumerGroupState brief(ConsumerGroupState state) {
+  static ConsumerGroupState brief(ConsumerGroupState state) {
     ConsumerGroupState.Builder brief = ConsumerGroupState.newBuilder();
     if (state.hasKafka()) {
       brief.setKafka(state.getKafka());
     }
     if (state.hasWork()) {
-      brief.setWork(state.getWork());
+      brief.setWork(state.getWork()).setPaused(state.getPaused());
     }
     return brief
         .setName(state.getName())
@@ -63,12 +61,8 @@ final class GroupSnapshots {
             .setMemberCount(image.members().size())
             .setRebalancing(image.isRebalancing())
             .setCompleting(live != null && live.isCompleting());
-    if (request.getWantedMembersCount() > 0) {
-      Set<Long> wanted = Set.copyOf(request.getWantedMembersList());
-      image.members().keySet().stream()
-          .map(Hashes::member)
-          .filter(wanted::contains)
-          .forEach(snapshot::addPresentMembers);
+    if (state.hasWork()) {
+      shard.work.describe(state, request.getMembers(), snapshot);
     }
     if (request.getMembers()) {
       for (MemberState member : image.members().values()) {

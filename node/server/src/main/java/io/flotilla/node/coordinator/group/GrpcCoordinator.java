@@ -3,7 +3,6 @@ package io.flotilla.node.coordinator.group;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.coordinator.Timers;
 import io.flotilla.node.core.group.GroupImage;
-import io.flotilla.node.core.group.WorkGroups;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.SessionJoin;
@@ -100,10 +99,7 @@ final class GrpcCoordinator {
   private void enter(Session session, JoinMember wanted, boolean fresh) {
     GroupImage image = shard.image(session.group());
     MemberState known = image == null ? null : image.resumedBy(wanted);
-    if (image != null
-        && known != null
-        && Subscriptions.same(known, wanted)
-        && WorkGroups.isOfKind(image.state(), wanted)) {
+    if (known != null && Subscriptions.same(known, wanted)) {
       attach(session, known, !fresh);
     } else if (known != null) {
       enter(session, wanted, known.getMemberId(), !fresh);

@@ -7,7 +7,6 @@ import io.flotilla.proto.internal.v1.OpenSessionResponse;
 import io.flotilla.proto.internal.v1.SessionAssignment;
 import io.flotilla.proto.internal.v1.SessionJoined;
 import io.flotilla.proto.internal.v1.SessionPartition;
-import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.state.v1.OwnedPartition;
@@ -125,9 +124,7 @@ public final class Session {
   }
 
   private static SessionAssignment assignment(GroupImage image, MemberState member) {
-    if (image.state().hasWork()) {
-      return workerAssignment(image.state());
-    }
+
     Map<Integer, GroupTopic> topics = new HashMap<>();
     image.state().getTopicsList().forEach(topic -> topics.put(topic.getTopicId(), topic));
     Set<PartitionId> targets = new HashSet<>();
@@ -147,23 +144,6 @@ public final class Session {
               .setDiscovered(id.partition() >= topic.getFirstDiscovered())
               .setSinceUnixMs(topic.getSinceUnixMs())
               .setRevoking(!targets.contains(id)));
-    }
-    return assignment.build();
-  }
-
-  /** All topics of the group. The worker's node matches them against its subscriptions. */
-  private static SessionAssignment workerAssignment(ConsumerGroupState group) {
-    SessionAssignment.Builder assignment =
-        SessionAssignment.newBuilder().setGeneration(group.getGeneration());
-    for (GroupTopic topic : group.getTopicsList()) {
-      assignment.addPartitions(
-          SessionPartition.newBuilder()
-              .setPartitionId(new PartitionId(topic.getTopicId(), 0).toLong())
-              .setTopic(topic.getName())
-              .setGeneration(group.getGeneration())
-              .setSinceUnixMs(topic.getSinceUnixMs())
-              .setPartitionCount(topic.getPartitions())
-              .setFirstDiscovered(topic.getFirstDiscovered()));
     }
     return assignment.build();
   }

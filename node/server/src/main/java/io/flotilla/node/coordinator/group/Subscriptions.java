@@ -69,6 +69,11 @@ final class Subscriptions {
     return described(image, matching(image, namesAndPatterns));
   }
 
+  /** Likewise for workers, to whom nothing is assigned. */
+  List<GroupTopic> topicsWithoutRacks(MetadataImage image, List<String> namesAndPatterns) {
+    return matching(image, namesAndPatterns).map(topic -> withoutRacks(topic).build()).toList();
+  }
+
   /** The topics with these names. Kafka clients have no patterns. */
   static List<GroupTopic> named(MetadataImage image, Stream<String> names) {
     return described(image, names.map(image::topic).filter(Objects::nonNull));
@@ -113,12 +118,15 @@ final class Subscriptions {
     return byName.values().stream().map(topic -> topic(image, topic)).toList();
   }
 
+  private static GroupTopic.Builder withoutRacks(TopicInfo topic) {
+    return GroupTopic.newBuilder()
+        .setTopicId(topic.topicId())
+        .setName(topic.name())
+        .setPartitions(topic.partitionCount());
+  }
+
   private static GroupTopic topic(MetadataImage image, TopicInfo topic) {
-    GroupTopic.Builder known =
-        GroupTopic.newBuilder()
-            .setTopicId(topic.topicId())
-            .setName(topic.name())
-            .setPartitions(topic.partitionCount());
+    GroupTopic.Builder known = withoutRacks(topic);
     List<PartitionRacks> racks = new ArrayList<>();
     boolean any = false;
     for (long number : topic.groups()) {

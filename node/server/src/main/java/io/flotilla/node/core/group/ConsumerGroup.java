@@ -124,7 +124,7 @@ final class ConsumerGroup {
     fenceDue = true;
   }
 
-  private void addTopics(JoinMember join, long timeMs) {
+  void addTopics(JoinMember join, long timeMs) {
     // A subscription that has outgrown the limits still takes members.
     if (join.getKnownTopicsList().stream()
         .anyMatch(topic -> remembered(topic.getTopicId()) == null && firstDiscovered(topic) > 0)) {
@@ -308,9 +308,7 @@ final class ConsumerGroup {
     Map<String, SortedSet<PartitionId>> shares =
         isClassic()
             ? KafkaCommands.assigned(this)
-            : state.hasWork()
-                ? Map.of()
-                : PartitionAssignor.of(assignor).assign(members, topics.values());
+            : PartitionAssignor.of(assignor).assign(members, topics.values());
     boolean changed = fenceDue;
     for (Member member : members.values()) {
       SortedSet<PartitionId> share = shares.getOrDefault(member.id(), new TreeSet<>());

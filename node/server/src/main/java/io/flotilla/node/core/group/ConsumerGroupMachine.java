@@ -252,6 +252,7 @@ public final class ConsumerGroupMachine implements ShardMachine {
         memory.require(group.row().getOwner(), command.getFence().getSerializedSize());
         group.fence(command.getFence(), timeMs);
       }
+      case PAUSE -> WorkGroups.pause(existing(name), command.getPause(), timeMs);
       case FORGET_TOPICS -> existing(name).forget(command.getForgetTopics());
       case DELETE -> delete(name, command.getDelete().getIfIdleSinceBeforeUnixMs(), batch);
       case COMMAND_NOT_SET ->

@@ -6,16 +6,11 @@ import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.state.v1.WorkKind;
 
 /**
- * The kind of a group. An empty consumer group becomes a work group when a worker joins. Only its
+ * The kind of a group. An empty consumer group becomes a work group when a worker calls. Only its
  * deletion undoes that. Stateless.
  */
 public final class WorkGroups {
   private WorkGroups() {}
-
-  /** Whether a member that joins needs no change of the group's kind. */
-  public static boolean isOfKind(ConsumerGroupState group, JoinMember join) {
-    return group.hasWork() == join.hasWork() && group.getWork().equals(join.getWork());
-  }
 
   /** Rejects the command of a consumer, if this is a work group. */
   public static void requireNone(ConsumerGroupState group) {
@@ -24,22 +19,36 @@ public final class WorkGroups {
     }
   }
 
-  static void join(ConsumerGroup group, JoinMember join, long timeMs) {
-    ConsumerGroupState row = group.row();
-    if (!group.members.isEmpty() && !isOfKind(row, join)) {
-      String present =
-          !row.hasWork()
-              ? "consumers"
-              : row.getWork().getUnordered()
-                  ? "workers without order"
-                  : "workers with order per key";
+  /** Rejects workers that do not agree with a work group's order. */
+  public static void requireOrder(ConsumerGroupState group, boolean unordered) {
+    if (group.hasWork() && group.getWork().getUnordered() != unordered) {
       throw GroupKinds.conflict(
-          ("the members of group \"%s\" are %s: stop them all before this worker joins, or"
-                  + " choose another name")
-              .formatted(row.getName(), present));
+          ("work group \"%s\" was created %s order per key, and this worker asks for the opposite:"
+                  + " change the worker, or choose another name")
+              .formatted(group.getName(), unordered ? "with" : "without"));
     }
-    group.join(join, timeMs);
+  }
+
+  /** Records the topics of workers. */
+  static void join(ConsumerGroup group, JoinMember join, long timeMs) {
+    requireOrder(group.row(), join.getWork().getUnordered());
+    if (!group.members.isEmpty()) {
+      throw GroupKinds.conflict(
+          "the members of group \"%s\" are consumers: stop them all, or choose another name"
+              .formatted(group.row().getName()));
+    }
+    group.addTopics(join, timeMs);
     become(group, join.getWork());
+  }
+
+  static void pause(ConsumerGroup group, boolean paused, long timeMs) {
+    if (!group.row().hasWork()) {
+      throw GroupKinds.isConsumerGroup(group.row().getName());
+    }
+    if (group.row().getPaused() != paused) {
+      group.change(row -> row.setPaused(paused));
+      group.addEvent(timeMs, paused ? "was paused" : "was resumed");
+    }
   }
 
   /** A new generation fences the members of the old kind. */

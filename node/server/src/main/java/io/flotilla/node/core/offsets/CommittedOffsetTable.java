@@ -363,7 +363,7 @@ public final class CommittedOffsetTable {
       if (command.hasWork()) {
         changes.apply(command.getWork());
       } else if (outcome
-              .setResolved(changes.resolve(command.getResolve()))
+              .setResolved(changes.resolve(command.getResolve(), version))
               .getResolved()
               .getChangedEvents()
           == 0) {

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class SavedWork {
 
   private static final int FAILING_A_PAGE = 200;
+  private static final int FAILING_BYTES_A_PAGE = 64 << 10;
 
   private SavedWork() {}
 
@@ -63,6 +64,11 @@ public final class SavedWork {
     var failing = rows.failing(from, FAILING_A_PAGE + 1);
     if (failing.size() > FAILING_A_PAGE) {
       end = Math.min(end, failing.lastKey());
+    }
+    int bytes = 0;
+    for (var one : failing.entrySet()) {
+      end = bytes < FAILING_BYTES_A_PAGE ? end : Math.min(end, one.getKey());
+      bytes += one.getValue().getSerializedSize();
     }
     ImportWork.Builder page =
         ImportWork.newBuilder().setGroup(group).setFromOffset(from).setEndOffset(end);

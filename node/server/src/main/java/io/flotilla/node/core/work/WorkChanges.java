@@ -17,14 +17,19 @@ import io.flotilla.proto.state.v1.ResolvedFailing;
 import io.flotilla.proto.state.v1.WorkBlock;
 import io.flotilla.proto.state.v1.WorkCommand;
 import io.flotilla.proto.state.v1.WorkState;
+import io.flotilla.proto.state.v1.WorkerName;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,21 +52,27 @@ public final class WorkChanges {
   /** The blocks that one command checks for events that retention has removed. */
   private static final int EXPIRED_BLOCKS_MAX = 16;
 
-  private static final int ATTEMPTS_BYTES_MAX = 4 << 10;
+  private static final int ATTEMPTS_BYTES_MAX = 16 << 10;
 
   private static final class Block {
     final BitSet open;
     final SortedMap<Long, Lease> leases = new TreeMap<>();
+    final SortedMap<Long, WorkerName> workers = new TreeMap<>();
 
     Block(WorkBlock row) {
       open = WorkRows.open(row);
       row.getLeasesList().forEach(lease -> leases.put(lease.getOffset(), lease));
+      row.getWorkersList().forEach(worker -> workers.put(worker.getHash(), worker));
     }
 
     WorkBlock row() {
+      workers
+          .keySet()
+          .retainAll(leases.values().stream().map(Lease::getWorker).collect(Collectors.toSet()));
       return WorkBlock.newBuilder()
           .setOpen(ByteString.copyFrom(open.toByteArray()))
           .addAllLeases(leases.values())
+          .addAllWorkers(workers.values())
           .build();
     }
   }
@@ -73,10 +84,12 @@ public final class WorkChanges {
   private final WriteBatch batch;
   private final SortedMap<Long, Block> blocks = new TreeMap<>();
   private final SortedMap<Long, Optional<Attempts>> attempts = new TreeMap<>();
+  private long firstOpen; // or an earlier offset
 
   public WorkChanges(WorkRows rows, OffsetState before, PartitionState log, WriteBatch batch) {
     this.rows = rows;
     this.before = before;
+    this.firstOpen = before.getOffset();
     this.work = before.getWork().toBuilder();
     this.log = log;
     this.batch = batch;
@@ -115,6 +128,7 @@ public final class WorkChanges {
    */
   public void apply(WorkCommand command) {
     add(command.getFoundList(), command.getScannedOffset());
+    command.getDoneList().forEach(this::markDone);
     command.getAckedList().forEach(this::settle);
     command.getDeadLetteredList().forEach(this::settle);
     work.setDeadLetteredEvents(work.getDeadLetteredEvents() + command.getDeadLetteredCount());
@@ -125,7 +139,12 @@ public final class WorkChanges {
     }
     ended.forEach(this::endLease);
     command.getRemovedList().forEach(this::removed);
-    command.getLeasesList().forEach(this::lease);
+    Map<Long, WorkerName> workers = new HashMap<>();
+    command.getWorkersList().forEach(worker -> workers.put(worker.getHash(), worker));
+    command.getLeasesList().forEach(lease -> lease(lease, workers.get(lease.getWorker())));
+    if (work.getReceiptKey().isEmpty()) {
+      work.setReceiptKey(command.getReceiptKey());
+    }
     work.setProgress(command.getProgress());
     ended.forEach(this::expire); // Their leases had kept them open.
     write();
@@ -168,21 +187,48 @@ public final class WorkChanges {
         work.setOpenEvents(work.getOpenEvents() + 1);
       }
     }
-    page.getFailingList().forEach(this::failed);
+    for (EventAttempts saved : page.getFailingList()) { // Versions belong to the saved cluster.
+      failed(
+          saved.toBuilder()
+              .setAttempts(
+                  saved.getAttempts().toBuilder()
+                      .clearReopenedVersion()
+                      .clearExpired()
+                      .clearExpiredWorker())
+              .build());
+    }
     work.setScannedOffset(end);
+    work.getProgressBuilder().setReadyEvents(1); // Only a dispatcher can count them.
+
     write();
   }
 
   private void failed(EventAttempts event) {
     require(isOpen(event.getOffset()) && event.getSerializedSize() <= ATTEMPTS_BYTES_MAX);
-    put(event.getOffset(), event.getAttempts());
+    put(
+        event.getOffset(),
+        event.getAttempts().getSerializedSize() == 0 ? null : event.getAttempts());
   }
 
-  private void lease(Lease lease) {
+  private void markDone(long offset) {
+    require(isLeased(offset));
+    block(offset)
+        .leases
+        .computeIfPresent(offset, (any, old) -> old.toBuilder().setDone(true).build());
+  }
+
+  private void lease(Lease lease, @Nullable WorkerName worker) {
     long offset = lease.getOffset();
     require(isOpen(offset) && work.getLeasedEvents() < LEASES_MAX);
     require(block(offset).leases.putIfAbsent(offset, lease) == null);
     work.setLeasedEvents(work.getLeasedEvents() + 1);
+    if (worker != null) {
+      block(offset).workers.put(worker.getHash(), worker);
+    }
+    Attempts earlier = attempts(offset);
+    if (earlier != null && earlier.hasExpired()) {
+      put(offset, earlier.toBuilder().clearExpired().clearExpiredWorker().build());
+    }
   }
 
   private void endLease(long offset) {
@@ -237,9 +283,12 @@ public final class WorkChanges {
     write();
   }
 
-  /** Retries or skips failing events. */
-  public ResolvedFailing resolve(ResolveFailing command) {
+  /** Retries or skips failing events, or opens settled ones again. */
+  public ResolvedFailing resolve(ResolveFailing command, long version) {
     require(command.getOffsetsCount() <= RESOLVED_MAX && command.getParkedFromOffset() >= 0);
+    if (command.getReopenAppendUnixMsCount() > 0) {
+      return reopen(command, version);
+    }
     ResolvedFailing.Builder outcome = ResolvedFailing.newBuilder();
     SortedSet<Long> offsets = new TreeSet<>(command.getOffsetsList());
     if (command.hasParkedFromOffset()) {
@@ -252,9 +301,8 @@ public final class WorkChanges {
       }
     }
     for (long offset : offsets) {
-      Attempts failed = isOpen(offset) && !isLeased(offset) ? attempts(offset) : null;
-      if (failed != null) {
-        resolve(offset, failed, command.getSkip());
+      if (isLeased(offset) ? command.getEndLeases() : isOpen(offset) && attempts(offset) != null) {
+        resolve(offset, command.getSkip());
         outcome.setChangedEvents(outcome.getChangedEvents() + 1);
       }
     }
@@ -262,22 +310,72 @@ public final class WorkChanges {
     return outcome.build();
   }
 
-  private void resolve(long offset, Attempts failed, boolean skip) {
-    if (skip) {
+  private void resolve(long offset, boolean skip) {
+    Lease lease = block(offset).leases.get(offset);
+    if (lease != null && lease.getDone()) {
+      settle(offset);
+    } else if (skip) {
       settle(offset);
       work.setSkippedEvents(work.getSkippedEvents() + 1);
     } else {
-      Attempts.Builder due = Attempts.newBuilder().setDeliveries(failed.getDeliveries());
-      put(offset, due.setLosses(failed.getLosses()).setReason(failed.getReason()).build());
+      Attempts failed = Objects.requireNonNullElse(attempts(offset), Attempts.getDefaultInstance());
+      endLease(offset);
+      put(
+          offset,
+          Attempts.newBuilder()
+              .setDeliveries(failed.getDeliveries() + (lease == null ? 0 : 1))
+              .setExpiries(failed.getExpiries())
+              .setReopenedVersion(failed.getReopenedVersion())
+              .setExpectedAppendUnixMs(failed.getExpectedAppendUnixMs())
+              .setReason(lease == null ? failed.getReason() : "an operator has ended its lease")
+              .build());
+      expire(offset);
     }
+    mayBeReady(offset);
+  }
+
+  private void mayBeReady(long offset) {
     long waiting = Math.min(offset, work.getProgress().getWaitingOffset());
-    work.getProgressBuilder().setWaitingOffset(waiting);
+    int ready = work.getProgress().getReadyEvents() + 1;
+    work.getProgressBuilder().setWaitingOffset(waiting).setReadyEvents(ready);
+  }
+
+  /** A parked event may have a dead letter whose lease is not answered yet, so it counts, too. */
+  private ResolvedFailing reopen(ResolveFailing command, long version) {
+    require(command.getReopenAppendUnixMsCount() == command.getOffsetsCount());
+    ResolvedFailing.Builder outcome = ResolvedFailing.newBuilder();
+    for (int i = 0; i < command.getOffsetsCount(); i++) {
+      long offset = command.getOffsets(i);
+      Attempts failed = isOpen(offset) ? attempts(offset) : null;
+      if (offset < log.getLogStartOffset() || offset >= log.getNextOffset()) {
+        outcome.setRemovedEvents(outcome.getRemovedEvents() + 1);
+      } else if (failed != null
+          ? failed.getDeadLetter()
+          : !isOpen(offset) && offset < work.getScannedOffset()) {
+        Attempts.Builder fresh =
+            Attempts.newBuilder()
+                .setReason("it was sent back from the dead-letter topic")
+                .setReopenedVersion(version);
+        if (failed == null) { // A wrong time must not remove an event that was still open.
+          fresh.setExpectedAppendUnixMs(command.getReopenAppendUnixMs(i));
+          block(offset).open.set(bit(offset));
+          work.setOpenEvents(work.getOpenEvents() + 1).setReopenedVersion(version);
+          firstOpen = Math.min(firstOpen, offset);
+        }
+        endLease(offset);
+        put(offset, fresh.build());
+        mayBeReady(offset);
+        outcome.setChangedEvents(outcome.getChangedEvents() + 1);
+      }
+    }
+    write();
+    return outcome.build();
   }
 
   /** The group's row afterwards. */
   public OffsetState.Builder row(long version) {
     WorkState after = work.setVersion(version).build();
-    return before.toBuilder().setWork(after).setOffset(rows.nextOpen(before.getOffset(), after));
+    return before.toBuilder().setWork(after).setOffset(rows.nextOpen(firstOpen, after));
   }
 
   private @Nullable Attempts attempts(long offset) {

@@ -14,7 +14,9 @@ import io.flotilla.proto.state.v1.Lease;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.OffsetStateOrBuilder;
 import io.flotilla.proto.state.v1.WorkBlock;
+import io.flotilla.proto.state.v1.WorkProgress;
 import io.flotilla.proto.state.v1.WorkState;
+import io.flotilla.proto.state.v1.WorkerName;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -62,6 +64,18 @@ public final class WorkRows {
     long scanned = Math.max(work.getScannedOffset(), logStartOffset);
     return Math.min(work.getOpenEvents(), scanned - logStartOffset)
         + Math.max(0, endOffset - scanned);
+  }
+
+  /** The events that a free worker could get. Unscanned offsets count, unless scanning is stuck. */
+  public static long readyEvents(WorkState work, long logStartOffset, long endOffset, long unixMs) {
+    WorkProgress progress = work.getProgress();
+    boolean due = progress.getNextDueUnixMs() != 0 && progress.getNextDueUnixMs() <= unixMs;
+    long scanned =
+        Math.min(
+            progress.getReadyEvents() + (due ? 1L : 0),
+            work.getOpenEvents() - work.getLeasedEvents());
+    long unscanned = Math.max(0, endOffset - Math.max(work.getScannedOffset(), logStartOffset));
+    return scanned + (progress.getObstacle().isEmpty() ? unscanned : Math.min(1, unscanned));
   }
 
   private byte[] key(int section, long number) {
@@ -120,10 +134,13 @@ public final class WorkRows {
     return leases;
   }
 
-  /** Whether a worker has the event. */
-  public boolean isLeased(long offset) {
-    return block(offset / BLOCK_OFFSETS).getLeasesList().stream()
-        .anyMatch(lease -> lease.getOffset() == offset);
+  /** The name of a lease's worker; empty if it is not stored. */
+  public String worker(Lease lease) {
+    return block(lease.getOffset() / BLOCK_OFFSETS).getWorkersList().stream()
+        .filter(worker -> worker.getHash() == lease.getWorker())
+        .map(WorkerName::getName)
+        .findAny()
+        .orElse("");
   }
 
   /** What has happened to an open event; null if it has had no attempt. */

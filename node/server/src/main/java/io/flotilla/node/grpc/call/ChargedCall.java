@@ -12,6 +12,7 @@ import io.flotilla.node.budget.Pool;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.net.SenderHeaders;
 import io.grpc.Context;
+import io.grpc.Grpc;
 import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -20,6 +21,7 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,6 +75,7 @@ public final class ChargedCall extends HeldCall {
 
   // Written on the event loop before the first callback.
   private boolean begun;
+  private int remotePort;
   private @Nullable Holding stream;
   private @Nullable FlotillaException rejection;
 
@@ -140,6 +143,9 @@ public final class ChargedCall extends HeldCall {
    * Charges a new call, on the event loop. Returns its executor, or null if it is rejected there.
    */
   public static <Q, A> @Nullable Executor begin(ServerCall<Q, A> call, Metadata headers) {
+    if (call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress at) {
+      current().remotePort = at.getPort();
+    }
     return current().begin(call.getMethodDescriptor(), headers);
   }
 
@@ -232,6 +238,11 @@ public final class ChargedCall extends HeldCall {
     boolean internal = Parsing.isBetweenNodes(method);
     userAsNode = internal && !who.standsForMany() && !who.isNode();
     caller = userAsNode || (internal && who.standsForMany()) ? null : who;
+  }
+
+  @Override
+  public int remotePort() {
+    return remotePort;
   }
 
   @Override

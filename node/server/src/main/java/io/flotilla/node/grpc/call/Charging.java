@@ -52,7 +52,7 @@ public record Charging(boolean withLogin) implements ServerInterceptor {
   /** Ends a call that has not started. */
   private static <Q> ServerCall.Listener<Q> reject(
       ServerCall<Q, ?> call, FlotillaException rejection) {
-    var status = StatusMapper.toStatus(rejection);
+    var status = StatusMapper.toStatus(rejection, call.getMethodDescriptor().getBareMethodName());
     Metadata trailers = status.getTrailers();
     call.close(status.getStatus(), trailers != null ? trailers : new Metadata());
     return new ServerCall.Listener<>() {};

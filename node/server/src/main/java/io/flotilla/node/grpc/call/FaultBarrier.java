@@ -62,7 +62,9 @@ public final class FaultBarrier implements ServerInterceptor {
 
     void fail(Throwable thrown) {
       if (markClosed()) {
-        StatusRuntimeException refused = StatusMapper.toStatus(StatusMapper.rejection(thrown));
+        StatusRuntimeException refused =
+            StatusMapper.toStatus(
+                StatusMapper.rejection(thrown), getMethodDescriptor().getBareMethodName());
         Metadata trailers = refused.getTrailers();
         super.close(refused.getStatus(), trailers != null ? trailers : new Metadata());
       }

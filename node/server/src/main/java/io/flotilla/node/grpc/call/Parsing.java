@@ -84,7 +84,7 @@ public final class Parsing {
   private static int bytesMax(MethodDescriptor<?, ?> method) {
     return switch (String.valueOf(method.getBareMethodName())) {
       case "Publish", "PublishStream", "ScheduleEvent" -> Integer.MAX_VALUE;
-      case "CreateTopics", "DeleteTopics", "CreateUser", "AlterUser", "Consume", "Work" ->
+      case "CreateTopics", "DeleteTopics", "CreateUser", "AlterUser", "Consume", "Settle" ->
           LIST_BYTES_MAX;
       default -> isBetweenNodes(method) ? Integer.MAX_VALUE : REQUEST_BYTES_MAX;
     };

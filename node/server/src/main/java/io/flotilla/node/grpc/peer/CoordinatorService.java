@@ -17,6 +17,8 @@ import io.flotilla.proto.internal.v1.ProposeGroupRequest;
 import io.flotilla.proto.internal.v1.ProposeGroupResponse;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.internal.v1.ReadGroupsResponse;
+import io.flotilla.proto.internal.v1.ReportWorkersRequest;
+import io.flotilla.proto.internal.v1.ReportWorkersResponse;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.grpc.stub.StreamObserver;
 
@@ -73,6 +75,12 @@ public final class CoordinatorService extends CoordinatorServiceGrpc.Coordinator
   @Override
   public void kafkaCall(KafkaCallRequest request, StreamObserver<KafkaCallResponse> observer) {
     PeerService.respond(observer, coordinators.call(request));
+  }
+
+  @Override
+  public void reportWorkers(
+      ReportWorkersRequest request, StreamObserver<ReportWorkersResponse> observer) {
+    PeerService.respond(observer, coordinators.report(request));
   }
 
   @Override

@@ -6,11 +6,15 @@ import io.flotilla.node.broker.stream.OpenStreams;
 import io.flotilla.node.broker.stream.QuotaMeter;
 import io.flotilla.node.broker.work.Dispatchers;
 import io.flotilla.node.grpc.call.GrpcStream;
-import io.flotilla.proto.internal.v1.LeaseEventsRequest;
-import io.flotilla.proto.internal.v1.LeaseEventsResponse;
+import io.flotilla.proto.internal.v1.AnswerJobsRequest;
+import io.flotilla.proto.internal.v1.AnswerJobsResponse;
 import io.flotilla.proto.internal.v1.LeaseServiceGrpc;
-import io.flotilla.proto.internal.v1.ReadFailingRequest;
-import io.flotilla.proto.internal.v1.ReadFailingResponse;
+import io.flotilla.proto.internal.v1.ReadJobsRequest;
+import io.flotilla.proto.internal.v1.ReadJobsResponse;
+import io.flotilla.proto.internal.v1.TakeJobsRequest;
+import io.flotilla.proto.internal.v1.TakeJobsResponse;
+import io.flotilla.proto.internal.v1.WatchJobsRequest;
+import io.flotilla.proto.internal.v1.WatchJobsResponse;
 import io.grpc.stub.StreamObserver;
 
 /**
@@ -27,17 +31,25 @@ public final class LeaseService extends LeaseServiceGrpc.LeaseServiceImplBase {
   }
 
   @Override
-  public StreamObserver<LeaseEventsRequest> leaseEvents(
-      StreamObserver<LeaseEventsResponse> observer) {
-    RequestContext context = PeerService.context();
-    return new GrpcStream<>(observer)
-        .connect(
-            out -> dispatchers.lease(new AdmittedStream<>(context, out, QuotaMeter.NONE, streams)));
+  public void takeJobs(TakeJobsRequest request, StreamObserver<TakeJobsResponse> observer) {
+    PeerService.respond(observer, dispatchers.takeForNode(request, PeerService.context()));
   }
 
   @Override
-  public void readFailing(
-      ReadFailingRequest request, StreamObserver<ReadFailingResponse> observer) {
+  public void answerJobs(AnswerJobsRequest request, StreamObserver<AnswerJobsResponse> observer) {
+    PeerService.respond(observer, dispatchers.answer(request, PeerService.context()));
+  }
+
+  @Override
+  public StreamObserver<WatchJobsRequest> watchJobs(StreamObserver<WatchJobsResponse> observer) {
+    RequestContext context = PeerService.context();
+    return new GrpcStream<>(observer)
+        .connect(
+            out -> dispatchers.watch(new AdmittedStream<>(context, out, QuotaMeter.NONE, streams)));
+  }
+
+  @Override
+  public void readJobs(ReadJobsRequest request, StreamObserver<ReadJobsResponse> observer) {
     PeerService.respond(observer, dispatchers.read(request, PeerService.context()));
   }
 }

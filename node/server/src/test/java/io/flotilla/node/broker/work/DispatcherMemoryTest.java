@@ -2,6 +2,7 @@ package io.flotilla.node.broker.work;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class DispatcherMemoryTest {
@@ -19,26 +20,32 @@ class DispatcherMemoryTest {
   }
 
   @Test
-  void manySmallDispatchersStayWithinTheirUsersHalf() {
-    long shared = 0;
-    for (int i = 0; i < 1_000; i++) {
-      shared += fill(memory.share("eve"), 32 << 10) - DispatcherMemory.OWN_KEY_BYTES;
-    }
+  void groupsThatCameFirstMustGiveALaterOneItsShare() {
+    var first = memory.share("", "first");
+    var second = memory.share("", "second");
+    long most = fill(first, KEY_BYTES);
+    assertThat(first.mustYield()).isFalse();
 
-    assertThat(shared).isBetween(KEY_BYTES / 4, KEY_BYTES / 2);
-    assertThat(fill(memory.share("ada"), KEY_BYTES)).isGreaterThan(KEY_BYTES / 8);
+    fill(second, KEY_BYTES);
+    assertThat(second.mustYield()).isFalse();
+    assertThat(first.mustYield()).isTrue();
+    first.close();
+
+    assertThat(fill(second, most / 2)).isGreaterThanOrEqualTo(most / 2);
+    assertThat(fill(first, KEY_BYTES)).isBetween(most * 49 / 100, most * 51 / 100);
   }
 
   @Test
-  void aLargeDispatcherDoesNotStopAnotherAndGivesAllBack() {
-    DispatcherMemory.Share large = memory.share("");
-    long most = fill(large, KEY_BYTES);
-    DispatcherMemory.Share small = memory.share("");
-    assertThat(fill(small, KEY_BYTES)).isBetween(32L << 10, 64L << 10);
+  void aUserGainsNothingByManyGroups() {
+    var many = IntStream.range(0, 100).mapToObj(i -> memory.share("eve", "group-" + i)).toList();
+    many.forEach(one -> fill(one, 40 << 10));
+    var ada = memory.share("ada", "billing");
 
-    large.close();
-    small.close();
+    fill(ada, KEY_BYTES);
+    while (!ada.resizeKeys(KEY_BYTES / 3)) {
+      many.stream().filter(DispatcherMemory.Share::mustYield).findFirst().orElseThrow().close();
+    }
 
-    assertThat(fill(memory.share(""), KEY_BYTES)).isEqualTo(most);
+    assertThat(ada.mustYield()).isFalse();
   }
 }

@@ -139,7 +139,7 @@ public class WorkChangesTest {
                     fits.toBuilder().addAcked(-1),
                     fits.toBuilder().addDeadLettered(Long.MAX_VALUE),
                     fits.toBuilder().addFailed(parked(4, "not open")),
-                    fits.toBuilder().addFailed(parked(3, "long".repeat(2_000))),
+                    fits.toBuilder().addFailed(parked(3, "long".repeat(5_000))),
                     fits.toBuilder().addLeases(lease(1)),
                     fits.toBuilder().addLeases(lease(2)),
                     fits.toBuilder().addLeases(lease(Long.MIN_VALUE)),
@@ -204,7 +204,7 @@ public class WorkChangesTest {
 
     assertThat(StoreRows.of(target.store, Table.DEFAULT)).isEqualTo(withoutLease);
     assertThat(row(target).getOffset()).isEqualTo(7);
-    assertThat(row(target).getWork().toBuilder().clearVersion().build())
+    assertThat(row(target).getWork().toBuilder().clearVersion().clearProgress().build())
         .isEqualTo(
             row(source).getWork().toBuilder()
                 .clearVersion()

@@ -4,11 +4,12 @@ package io.flotilla.node.simulation.work;
 enum Invariant {
   /** Each event from the group's start on is open, or was settled once and for a reason. */
   NOTHING_IS_LOST,
-  /** A key has one lease at most, on its first open event. No worker has two events of a key. */
+  /** A key has one lease at most, on its first open event. */
   KEY_ORDER,
   /**
-   * A lease is stored before its delivery, and ends only by its own answer, its time or the loss of
-   * its worker. An event whose ack was confirmed is settled, and is not leased again.
+   * A lease is stored before its delivery, and ends only by its own answer, its time or an
+   * operator. An event whose ack was confirmed is not leased again. An invalid receipt changes
+   * nothing.
    */
   LEASES_HOLD,
   /** No retry comes before its backoff. An event is parked by its own failures, and only so. */
@@ -21,6 +22,8 @@ enum Invariant {
   COMMANDS_FIT,
   /** Two replicas have the same rows. */
   REPLICAS_AGREE,
+  /** Without faults, a free worker and a ready job do not wait for each other. */
+  PROGRESS,
   /** When the faults have ended, all is done that can be done. */
   DRAINS,
   /** Without work, a dispatcher proposes nothing and seldom wakes. */

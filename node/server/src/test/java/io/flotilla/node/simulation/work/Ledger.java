@@ -9,7 +9,7 @@ import static io.flotilla.node.simulation.work.Invariant.NOTHING_IS_LOST;
 import static java.util.Objects.requireNonNull;
 
 import io.flotilla.node.core.work.WorkRows;
-import io.flotilla.node.queue.AckId;
+import io.flotilla.node.queue.Receipt;
 import io.flotilla.proto.internal.v1.Answer;
 import io.flotilla.proto.internal.v1.AnswerKind;
 import io.flotilla.proto.internal.v1.RetryPolicy;
@@ -51,19 +51,19 @@ final class Ledger {
 
   /** A lease, and what its own worker has done with it. */
   static final class Grant {
-    final Lease lease;
-    final long grantedMs;
-    final int resets;
+    Lease lease;
+    long safeUntilMs;
+    long expiredMs = Long.MAX_VALUE;
+    boolean continued;
+    boolean outdated; // by a reset or a redrive
     boolean running;
-    boolean acked;
     boolean nacked;
     boolean noRetry;
     long retryMs = Long.MAX_VALUE;
 
-    Grant(Lease lease, long grantedMs, int resets) {
+    Grant(Lease lease, long grantedMs) {
       this.lease = lease;
-      this.grantedMs = grantedMs;
-      this.resets = resets;
+      this.safeUntilMs = grantedMs + lease.getDurationMs();
     }
   }
 
@@ -75,6 +75,8 @@ final class Ledger {
     final Map<Long, Grant> grants = new HashMap<>();
     boolean inLog = true;
     boolean hasDeadLetter;
+    boolean acked; // by any worker, since the last reset
+    long lastLease;
     State state = State.OPEN;
     @Nullable Grant grant;
     @Nullable Attempts attempts;
@@ -88,6 +90,11 @@ final class Ledger {
 
     Attempts attempts() {
       return attempts == null ? Attempts.getDefaultInstance() : attempts;
+    }
+
+    void forgetAnswers() {
+      acked = false;
+      grants.values().forEach(one -> one.outdated = true);
     }
 
     void become(State next) {
@@ -107,8 +114,9 @@ final class Ledger {
   final List<Entry> events = new ArrayList<>();
 
   private final World world;
-  private final Map<Long, RetryPolicy> policies = new HashMap<>();
-  private int resets;
+
+  private int deadLettered;
+  private int skipped;
 
   Ledger(World world) {
     this.world = world;
@@ -123,36 +131,33 @@ final class Ledger {
     events.add(new Entry(events.size(), hasOrder ? key : "", kind));
   }
 
-  void joined(long member, RetryPolicy policy) {
-    policies.put(member, policy);
-  }
-
   private RetryPolicy policy(Grant grant) {
-    return requireNonNull(policies.get(grant.lease.getMember()));
+    return requireNonNull(world.takes.get(grant.lease.getTake())).getPolicy();
   }
 
   /** The group begins at an offset. */
   void reset(long offset) {
-    resets++;
+    deadLettered = 0;
+    skipped = 0;
+    events.forEach(Entry::forgetAnswers);
     events.forEach(one -> one.become(one.offset < offset ? State.BEFORE_THE_START : State.OPEN));
   }
 
   /** A worker's node has got a lease. */
-  Grant granted(AckId id, long member) {
+  Grant granted(Receipt id) {
     Grant grant = at(id.offset()).grants.get(id.number());
-    LEASES_HOLD.require(
-        grant != null && grant.lease.getMember() == member, "the lease is not stored", id);
+    LEASES_HOLD.require(grant != null, "the lease is not stored", id);
     return requireNonNull(grant);
   }
 
   /** A worker sends an answer, which may be for any lease. */
-  void answered(AckId id, long member, Answer answer) {
+  void answered(Receipt id, Answer answer) {
     Grant grant = requireNonNull(at(id.offset()).grants.get(id.number()));
-    if (grant.lease.getMember() != member) {
+    if (grant.outdated || answer.getKind() == AnswerKind.ANSWER_KIND_EXTEND) {
       return;
     }
     grant.running = false;
-    grant.acked |= answer.getKind() == AnswerKind.ANSWER_KIND_ACK;
+    at(id.offset()).acked |= answer.getKind() == AnswerKind.ANSWER_KIND_ACK;
     if (answer.getKind() == AnswerKind.ANSWER_KIND_NACK) {
       int ms = answer.hasBackoffMs() ? answer.getBackoffMs() : backoffMs(at(id.offset()), grant);
       grant.nacked = true;
@@ -167,30 +172,53 @@ final class Ledger {
   }
 
   /** A worker hears that its ack has succeeded. */
-  void confirmed(AckId id) {
+  void confirmed(Receipt id) {
     Entry event = at(id.offset());
-    boolean wasReset = requireNonNull(event.grants.get(id.number())).resets < resets;
+    boolean wasReset = requireNonNull(event.grants.get(id.number())).outdated;
     LEASES_HOLD.require(
-        event.state != State.OPEN || !event.inLog || wasReset, "its ack was confirmed", event);
+        event.state != State.OPEN || !event.inLog || wasReset || isDone(event),
+        "its ack was confirmed",
+        event);
+  }
+
+  private static boolean isDone(Entry event) {
+    return event.grant != null && event.grant.lease.getDone();
+  }
+
+  /** A worker hears that an extension has succeeded. */
+  void extended(Receipt id, long sentMs) {
+    Grant grant = granted(id);
+    grant.safeUntilMs = Math.max(grant.safeUntilMs, sentMs + grant.lease.getDurationMs());
+    LEASES_HOLD.require(
+        grant.expiredMs >= grant.safeUntilMs, "its extension was confirmed", at(id.offset()));
   }
 
   /**
    * @param builtMs when the dispatcher built the command
    */
-  void applied(WorkCommand command, long generation, long builtMs) {
+  void applied(WorkCommand command, long builtMs) {
+    for (long offset : command.getDoneList()) {
+      Grant grant = requireNonNull(at(offset).grant);
+      grant.lease = grant.lease.toBuilder().setDone(true).build();
+    }
     for (long offset : command.getAckedList()) {
       Grant grant = at(offset).grant;
-      LEASES_HOLD.require(grant != null && grant.acked, "its worker sent no ack", at(offset));
+      LEASES_HOLD.require(at(offset).acked, "no worker has sent an ack", at(offset));
+      KEY_ORDER.require(
+          grant == null || !grant.running || builtMs >= grant.safeUntilMs,
+          "its key goes on while it runs",
+          at(offset));
       at(offset).become(State.ACKED);
     }
     for (long offset : command.getDeadLetteredList()) {
       DEAD_LETTER_EXISTS.require(at(offset).hasDeadLetter, "it was not published", at(offset));
       at(offset).become(State.DEAD_LETTERED);
+      deadLettered++;
     }
     for (long offset : command.getReleasedList()) {
       Grant grant = at(offset).grant;
       LEASES_HOLD.require(
-          grant != null && (!grant.running || grant.lease.getGeneration() < generation),
+          grant != null && !grant.running && !isDone(at(offset)),
           "it is released while its worker has it",
           at(offset));
       at(offset).grant = null;
@@ -208,17 +236,24 @@ final class Ledger {
   private void failed(Entry event, Attempts next, long builtMs) {
     Grant grant = event.grant;
     Attempts before = event.attempts();
+    LEASES_HOLD.require(!isDone(event), "it stays open after a late ack", event);
     if (grant == null) {
-      FAIR_RETRIES.require(event.kind == Kind.UNDECODABLE, "it fails without a lease", event);
+      event.retryMs = 0;
+      FAIR_RETRIES.require(
+          event.kind == Kind.UNDECODABLE || next.getExpiries() < before.getExpiries(),
+          "it fails without a lease",
+          event);
     } else if (grant.lease.getDeadLetter()) {
       DEAD_LETTER_EXISTS.require(next.getParked(), "its dead letter has failed", event);
     } else {
-      boolean lost =
-          builtMs >= grant.grantedMs + policy(grant).getLeaseMs()
-              || !world.members.contains(grant.lease.getMember());
-      LEASES_HOLD.require(!grant.running || lost, "its lease ends without a cause", event);
+      boolean lost = next.getExpiries() > before.getExpiries();
+      LEASES_HOLD.require(
+          lost ? builtMs >= grant.safeUntilMs : grant.nacked,
+          "its lease ends without a cause",
+          event);
+      grant.expiredMs = lost ? builtMs : grant.expiredMs;
       boolean counts = next.getFailures() > before.getFailures();
-      boolean lostAlone = lost && grant.lease.getExclusive();
+      boolean lostAlone = lost && before.getExpiries() >= 4;
       FAIR_RETRIES.require(!counts || grant.nacked || lostAlone, "it has not failed", event);
       boolean last = counts && before.getFailures() + 1 >= policy(grant).getMaxAttempts();
       FAIR_RETRIES.require(
@@ -229,7 +264,7 @@ final class Ledger {
       event.retryMs = counts ? Math.min(grant.retryMs, lostMs) : 0;
     }
     event.grant = null;
-    event.attempts = next;
+    event.attempts = next.getSerializedSize() == 0 ? null : next;
   }
 
   private void leased(Entry event, Lease lease, long builtMs) {
@@ -240,7 +275,18 @@ final class Ledger {
         KEY_ORDER.require(false, "offset " + event.offset + " is leased, and overtakes", other);
       }
     }
-    Grant grant = new Grant(lease, builtMs, resets);
+    Grant grant = event.grants.get(lease.getNumber());
+    if (grant == null) {
+      grant = new Grant(lease, builtMs);
+    } else {
+      LEASES_HOLD.require(
+          grant.expiredMs < Long.MAX_VALUE && event.lastLease == lease.getNumber(),
+          "a late extension continues another lease than the one that expired last",
+          event);
+      grant.expiredMs = Long.MAX_VALUE;
+      grant.continued = true;
+    }
+    event.lastLease = lease.getNumber();
     if (lease.getDeadLetter()) {
       DEAD_LETTER_EXISTS.require(
           event.attempts().getDeadLetter() && policy(grant).getHasDeadLetterTopic(),
@@ -260,9 +306,17 @@ final class Ledger {
       boolean named =
           command.getOffsetsList().contains((long) event.offset)
               || (command.hasParkedFromOffset() && event.attempts().getParked());
-      if (named && event.attempts != null && event.grant == null) {
+      if (named && command.getReopenAppendUnixMsCount() > 0) {
+        event.become(State.OPEN);
+        event.forgetAnswers();
+        event.attempts = Attempts.getDefaultInstance();
+      } else if (named && command.getEndLeases() && isDone(event)) {
+        event.become(State.ACKED);
+      } else if (named && (event.grant == null ? event.attempts != null : command.getEndLeases())) {
+        Attempts kept = Attempts.newBuilder().setExpiries(event.attempts().getExpiries()).build();
+        skipped += command.getSkip() ? 1 : 0;
         event.become(command.getSkip() ? State.SKIPPED : State.OPEN);
-        event.attempts = command.getSkip() ? null : Attempts.getDefaultInstance();
+        event.attempts = command.getSkip() ? null : kept;
       }
     }
   }
@@ -311,8 +365,8 @@ final class Ledger {
           event.attempts == null || failing.containsKey((long) event.offset), "no attempts", event);
     }
     COUNTS.require(
-        work.getDeadLetteredEvents() == count(State.DEAD_LETTERED)
-            && work.getSkippedEvents() == count(State.SKIPPED)
+        work.getDeadLetteredEvents() == deadLettered
+            && work.getSkippedEvents() == skipped
             && work.getExpiredEvents() + work.getSupersededEvents() <= count(State.REMOVED),
         "the totals are wrong",
         row);
@@ -324,6 +378,26 @@ final class Ledger {
       count += event.state == state ? 1 : 0;
     }
     return count;
+  }
+
+  /** The events that any free worker could get now. Suspects may have to wait. */
+  List<Entry> ready() {
+    Set<String> busyKeys = new HashSet<>();
+    events.stream().filter(one -> one.grant != null).forEach(one -> busyKeys.add(one.key));
+    List<Entry> ready = new ArrayList<>();
+    for (Entry event : events) {
+      Attempts attempts = event.attempts();
+      if (event.state == State.OPEN
+          && (event.key.isEmpty() || busyKeys.add(event.key))
+          && event.inLog
+          && event.grant == null
+          && !attempts.getParked()
+          && attempts.getDueUnixMs() < world.nowMs
+          && attempts.getExpiries() < 2) {
+        ready.add(event);
+      }
+    }
+    return ready;
   }
 
   /** The first event that is leased, or is open and does not wait for an operator. */

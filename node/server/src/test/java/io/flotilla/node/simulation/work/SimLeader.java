@@ -1,32 +1,35 @@
 package io.flotilla.node.simulation.work;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.offsets.OffsetRows;
 import io.flotilla.node.core.work.WorkRows;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.queue.Receipt;
 import io.flotilla.node.queue.WorkDispatcher;
 import io.flotilla.node.queue.WorkLog;
+import io.flotilla.node.queue.WorkLog.Result;
 import io.flotilla.node.simulation.work.World.Fault;
 import io.flotilla.node.store.Snapshot;
 import io.flotilla.node.store.View;
-import io.flotilla.proto.internal.v1.LeaseEventsRequest;
-import io.flotilla.proto.internal.v1.LeaseEventsResponse;
+import io.flotilla.proto.internal.v1.WatchJobsResponse;
+import io.flotilla.proto.state.v1.EventAttempts;
+import io.flotilla.proto.state.v1.Lease;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.WorkCommand;
 import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.proto.types.v1.Failure;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** One leadership of a partition. It runs dispatchers as RunningDispatcher does. One thread. */
 final class SimLeader {
-  private static final Failure NOT_LEADER =
-      Failure.newBuilder().setReason(ErrorReason.ERROR_REASON_NOT_LEADER).build();
+  private static final FlotillaException NOT_LEADER = FlotillaException.notLeader("no", null);
 
   private final World world;
   private final SimPartition partition;
@@ -37,6 +40,7 @@ final class SimLeader {
   private @Nullable Snapshot staleRows;
   private @Nullable Running running;
   private boolean stopped;
+  private Map<Lease, Long> leftMs = Map.of();
 
   SimLeader(World world, SimPartition partition) {
     this.world = world;
@@ -44,14 +48,29 @@ final class SimLeader {
     this.clockMs = world.random.nextInt();
   }
 
-  /** Returns the dispatcher of a new attachment; null if that has failed. */
-  @Nullable Running attach(Consumer<LeaseEventsResponse> link, LeaseEventsRequest request) {
-    if (stopped || (staleRows == null && !partition.claim(request.getAttach()))) {
-      link.accept(LeaseEventsResponse.newBuilder().setFailure(NOT_LEADER).build());
-      return null;
+  /** Returns false if this leader cannot serve the watch. */
+  boolean watch(Consumer<WatchJobsResponse> watcher, long generation) {
+    return !stopped
+        && (staleRows != null || partition.claim(generation))
+        && request(dispatcher -> dispatcher.watch(watcher));
+  }
+
+  /** Returns false if this leader has stopped. */
+  boolean request(Consumer<WorkDispatcher> request) {
+    if (!stopped) {
+      running = running == null ? new Running() : running;
+      request.accept(running.dispatcher);
+      running.stepSoon();
     }
-    running = running == null ? new Running() : running;
-    return running;
+    return !stopped;
+  }
+
+  private ByteString secret() {
+    byte[] secret = new byte[Receipt.KEY_BYTES];
+    if (world.mutant != Mutant.RECEIPTS_OUTLAST_A_RESET) {
+      world.random.nextBytes(secret);
+    }
+    return ByteString.copyFrom(secret);
   }
 
   void appended() {
@@ -78,22 +97,16 @@ final class SimLeader {
   /** A dispatcher, and what it reads. */
   final class Running implements WorkLog {
     private final WorkDispatcher dispatcher =
-        new WorkDispatcher(partition.id.partition(), this, BatchLimits.defaults());
+        new WorkDispatcher(partition.id, this, BatchLimits.defaults(), secret(), leftMs);
     private final int readBytes = 1 << world.random.nextInt(14);
     private long alarmMs = Long.MAX_VALUE;
     private long awaitedOffset = -1;
     private long noMemoryUntilMs;
     private boolean stepDue;
     private boolean proposing;
-    private boolean asking;
-    private boolean ended;
+    private long frozeMs; // 0 = not since the last step
 
-    void receive(Consumer<LeaseEventsResponse> link, LeaseEventsRequest request) {
-      if (!ended) {
-        dispatcher.receive(link, request);
-        stepSoon();
-      }
-    }
+    private boolean ended;
 
     private void stepSoon() {
       if (!stepDue && !proposing) {
@@ -107,6 +120,12 @@ final class SimLeader {
       if (ended) {
         return;
       }
+      if (frozeMs == 0 && world.strikes(Fault.FREEZE, 300)) {
+        frozeMs = world.nowMs;
+        stepDue = true;
+        world.after(25_000, this::step);
+        return;
+      }
       partition.steps++;
       if (world.strikes(Fault.MEMORY, 60)) {
         noMemoryUntilMs = world.nowMs + world.random.nextInt(1_000);
@@ -114,17 +133,20 @@ final class SimLeader {
       WorkCommand command;
       try {
         long lagMs = world.nowMs / 100 % 3 == 2 ? 150 : 0; // Reports of the time are slow.
-        command = dispatcher.step(world.nowMs + clockMs, world.nowMs - lagMs, lagMs);
+        command = dispatcher.step(world.nowMs + clockMs, world.nowMs - lagMs, lagMs, true);
       } catch (FlotillaException changed) {
         Invariant.COMMANDS_FIT.require(
             changed.reason() == ErrorReason.ERROR_REASON_LEADER_UNKNOWN, "a step fails", changed);
         discard();
         return;
       }
-      askForMembers();
+      if (command != null && frozeMs > 0) {
+        command.getFailedList().forEach(this::checkAfterFreeze);
+      }
+      frozeMs = 0;
       if (command != null) {
         propose(mutated(command.toBuilder()));
-      } else if (dispatcher.isIdle()) {
+      } else if (!dispatcher.hasCallers() && !dispatcher.hasLeases()) {
         discard();
       } else {
         boolean polls = world.mutant == Mutant.DISPATCHER_POLLS;
@@ -134,12 +156,25 @@ final class SimLeader {
       }
     }
 
+    private void checkAfterFreeze(EventAttempts failed) {
+      Ledger.Entry event = partition.ledger.at(failed.getOffset());
+      Ledger.Grant grant = event.grants.get(failed.getAttempts().getExpired().getNumber());
+      Invariant.LEASES_HOLD.require(
+          staleRows != null || grant == null || grant.safeUntilMs <= frozeMs + 2_000,
+          "its time has run while the leader was frozen",
+          event);
+    }
+
     private WorkCommand mutated(WorkCommand.Builder command) {
-      if (world.mutant == Mutant.LEASES_AN_EVENT_TWICE) {
+      if (world.mutant == Mutant.LATE_ACK_SETTLES_AT_ONCE) {
+        command.addAllAcked(command.getDoneList()).clearDone();
+      } else if (world.mutant == Mutant.LATE_ACK_IS_FORGOTTEN) {
+        command.clearDone();
+      } else if (world.mutant == Mutant.LEASES_AN_EVENT_TWICE) {
         command.addAllLeases(List.copyOf(command.getLeasesList()));
       } else if (world.mutant == Mutant.EVERY_LOST_LEASE_IS_A_FAILURE) {
         for (var failed : command.getFailedBuilderList()) {
-          failed.getAttemptsBuilder().setFailures(failed.getAttempts().getLosses());
+          failed.getAttemptsBuilder().setFailures(failed.getAttempts().getExpiries());
         }
       }
       return command.build();
@@ -199,34 +234,11 @@ final class SimLeader {
       }
     }
 
-    private void askForMembers() {
-      List<Long> absent = asking ? List.of() : dispatcher.absentMembers();
-      if (absent.isEmpty()) {
-        return;
-      }
-      asking = true;
-      List<Long> gone = absent.stream().filter(one -> !world.members.contains(one)).toList();
-      long answerMs = world.delayMs();
-      if (!gone.isEmpty()) {
-        world.after(
-            answerMs,
-            () -> {
-              dispatcher.gone(gone);
-              stepSoon();
-            });
-      }
-      world.after(
-          answerMs + 200,
-          () -> {
-            asking = false;
-            stepSoon();
-          });
-    }
-
     private void discard() {
       if (!ended) {
         ended = true;
         running = null;
+        leftMs = dispatcher.leasesLeftMs();
         world.trace(partition.id, "loses its dispatcher");
         dispatcher.close(NOT_LEADER);
       }
@@ -245,6 +257,9 @@ final class SimLeader {
     public long end() {
       return state().getNextOffset();
     }
+
+    @Override
+    public void ended(Result result, long ms) {}
 
     @Override
     public int recoveries() {

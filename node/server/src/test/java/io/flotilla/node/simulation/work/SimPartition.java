@@ -21,7 +21,6 @@ import io.flotilla.node.simulation.work.World.Fault;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
-import io.flotilla.proto.internal.v1.Attach;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.Compact;
 import io.flotilla.proto.state.v1.OffsetCommand;
@@ -168,13 +167,13 @@ final class SimPartition {
     world.trace(id, "is compacted to", kept);
   }
 
-  /** Returns whether the partition has the group in the worker's generation. */
-  boolean claim(Attach attach) {
+  /** Returns whether the partition has the group in this generation. */
+  boolean claim(long generation) {
     OffsetState before = row();
-    if (before != null && before.getGeneration() == attach.getGeneration()) {
+    if (before != null && before.getGeneration() == generation) {
       return true;
     }
-    OffsetCommand.Builder claim = OffsetCommand.newBuilder().setGeneration(attach.getGeneration());
+    OffsetCommand.Builder claim = OffsetCommand.newBuilder().setGeneration(generation);
     claim
         .getClaimBuilder()
         .getWorkBuilder()
@@ -197,7 +196,7 @@ final class SimPartition {
     if (world.mutant == Mutant.ATTEMPTS_ARE_NOT_WRITTEN && command.getFailedCount() > 0) {
       deleteTheLastRow();
     }
-    ledger.applied(command, outcome.getCommittedOffset().getGeneration(), builtMs);
+    ledger.applied(command, builtMs);
     audit();
     return outcome.getCommittedOffset();
   }
@@ -215,9 +214,24 @@ final class SimPartition {
   void resolve(ResolveFailing.Builder command) {
     if (row() != null) {
       apply(OffsetCommand.newBuilder().setResolve(command));
+      if (world.mutant == Mutant.RECEIPTS_OUTLAST_A_REDRIVE) {
+        overwriteAttempts(command.getOffsetsList());
+      }
       ledger.resolved(command.build());
       audit();
     }
+  }
+
+  private void overwriteAttempts(List<Long> offsets) {
+    var work = requireNonNull(row()).getWork();
+    var command =
+        WorkCommand.newBuilder()
+            .setVersion(work.getVersion())
+            .setScannedOffset(work.getScannedOffset());
+    offsets.forEach(
+        offset ->
+            command.addFailedBuilder().setOffset(offset).getAttemptsBuilder().setReason("none"));
+    apply(OffsetCommand.newBuilder().setWork(command));
   }
 
   void reset() {

@@ -1,150 +1,159 @@
 package io.flotilla.node.simulation.work;
 
-import io.flotilla.node.model.PartitionId;
-import io.flotilla.node.queue.AckId;
+import io.flotilla.node.queue.Receipt;
+import io.flotilla.node.queue.Suspects;
 import io.flotilla.node.simulation.work.Ledger.Kind;
 import io.flotilla.node.simulation.work.World.Fault;
 import io.flotilla.proto.internal.v1.Answer;
 import io.flotilla.proto.internal.v1.AnswerKind;
+import io.flotilla.proto.internal.v1.GrantedEvent;
 import io.flotilla.proto.internal.v1.RetryPolicy;
-import java.util.ArrayList;
+import io.flotilla.proto.internal.v1.TakeJobsRequest;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
-/** A worker's process. It is started again after it has crashed or left. One thread. */
+/** A worker's process. It is started again, with another name, after a crash. One thread. */
 final class SimWorker {
-  private static final long REMOVED_AFTER_MS = 1_500;
+  private static final Answer EXTEND =
+      Answer.newBuilder().setKind(AnswerKind.ANSWER_KIND_EXTEND).build();
 
-  final List<SimPartition> partitions;
-  final int concurrency;
-  final int takesMax;
   final RetryPolicy policy;
-
+  final SimNode node;
   private final World world;
+  private final int concurrency;
+  private final int batch;
+  private final boolean extendsLeases;
 
-  /** The ack ids of all workers. */
-  private final List<AckId> known;
+  /** The receipts of all workers. */
+  private final List<Receipt> known;
 
-  private final Map<AckId, Ledger.Grant> running = new LinkedHashMap<>();
-  private final Map<AckId, Answer> withoutResult = new LinkedHashMap<>();
-  private @Nullable SimStream stream;
-  private long member;
-  private int resumes;
+  private final Map<Receipt, Ledger.Grant> running = new LinkedHashMap<>();
+  private String name = ""; // empty while it is down
+  private int asked;
+  private long deliveredMs;
 
-  SimWorker(World world, List<SimPartition> partitions, List<AckId> known) {
+  SimWorker(World world, SimNode node, List<Receipt> known) {
     this.world = world;
-    this.partitions = partitions;
+    this.node = node;
     this.known = known;
     this.concurrency = world.any(List.of(1, 1, 3, 20));
-    this.takesMax = world.any(List.of(1, 16, 16));
+    this.batch = world.any(List.of(1, 5, 20));
+    this.extendsLeases = world.oneIn(2);
     this.policy =
         RetryPolicy.newBuilder()
-            .setLeaseMs(world.any(List.of(200, 1_000, 4_000)))
+            .setLeaseMs(world.any(List.of(200, 1_000, 4_000, 10_000)))
             .setMaxAttempts(1 + world.random.nextInt(4))
             .setMinBackoffMs(1 + world.random.nextInt(50))
             .setMaxBackoffMs(50 + world.random.nextInt(200))
             .setHasDeadLetterTopic(world.oneIn(2))
             .build();
-    world.after(world.random.nextInt(500), this::join);
+    world.after(world.random.nextInt(500), this::start);
   }
 
-  Ledger ledger(long partitionId) {
-    return partitions.get(PartitionId.of(partitionId).partition()).ledger;
+  private Ledger ledger(Receipt id) {
+    return node.partition(id.partitionId()).ledger;
   }
 
-  private void join() {
-    member = world.random.nextInt(Integer.MAX_VALUE);
-    world.members.add(member);
-    partitions.forEach(one -> one.ledger.joined(member, policy));
-    connect();
-  }
-
-  private void connect() {
-    List<AckId> inProgress = new ArrayList<>(running.keySet());
-    inProgress.addAll(withoutResult.keySet());
-    stream = new SimStream(world, this, member, resumes++, inProgress);
-    withoutResult.forEach(this::send);
-  }
-
-  void resume() {
-    if (stream != null) {
-      stream.abandon(world.random.nextInt(2_000));
-      connect();
-    }
-  }
-
-  /** The coordinator removes it while it works. It joins as a new member. */
-  void expel() {
-    if (stream != null) {
-      world.members.remove(member);
-      stream.abandon(world.random.nextInt(2_000));
-      join();
-    }
+  private void start() {
+    name = "worker-" + world.random.nextInt();
+    deliveredMs = world.nowMs;
+    ask();
   }
 
   void crash() {
-    stop(world.random.nextInt(300));
-  }
-
-  void leave() {
-    if (stream != null) {
-      running.values().forEach(grant -> grant.running = false);
-      stream.leave();
-      stop(REMOVED_AFTER_MS);
-    }
-  }
-
-  private void stop(long streamEndsAfterMs) {
-    if (stream != null) {
-      world.trace(stream, "loses its worker");
-      stream.abandon(streamEndsAfterMs);
-      stream = null;
+    if (!name.isEmpty()) {
+      world.trace(name, "crashes");
+      node.cancel(name);
+      name = "";
+      asked = 0;
       running.clear();
-      withoutResult.clear();
-      long gone = member;
-      world.after(REMOVED_AFTER_MS, () -> world.members.remove(gone));
-      world.after(world.random.nextInt(1_000), this::join);
+      world.after(world.random.nextInt(1_000), this::start);
     }
   }
 
-  void breakALink() {
-    if (stream != null) {
-      stream.breakALink();
+  boolean isIdle() {
+    return running.isEmpty();
+  }
+
+  /** For how long it has asked for jobs in vain. */
+  long idleMs() {
+    return asked == 0 ? 0 : world.nowMs - deliveredMs;
+  }
+
+  private void ask() {
+    deliveredMs = asked == 0 ? world.nowMs : deliveredMs;
+    while (asked + running.size() < concurrency) {
+      var wanted =
+          TakeJobsRequest.newBuilder()
+              .setWorker(name)
+              .setPolicy(policy)
+              .setCount(Math.min(batch, concurrency - asked - running.size()))
+              .build();
+      asked += wanted.getCount();
+      node.receive(new SimNode.Call(wanted, jobs -> received(wanted, jobs)));
     }
   }
 
-  void begin(AckId id, Ledger.Grant grant) {
-    Ledger.Entry event = ledger(id.partitionId()).at(id.offset());
-    running.forEach(
-        (other, its) -> {
-          Invariant.KEY_ORDER.require(
-              other.partitionId() != id.partitionId()
-                  || event.key.isEmpty()
-                  || !event.key.equals(ledger(other.partitionId()).at(other.offset()).key),
-              "a worker has two events of a key",
-              event);
-          Invariant.FAIR_RETRIES.require(
-              !its.lease.getExclusive() && !grant.lease.getExclusive(),
-              "a worker has another event beside an exclusive lease",
-              event);
-        });
+  private boolean received(TakeJobsRequest call, List<GrantedEvent> jobs) {
+    if (!call.getWorker().equals(name)) {
+      return false;
+    }
+    asked -= call.getCount();
+    deliveredMs = world.nowMs;
+    if (!world.strikes(Fault.LOSS, 20)) {
+      jobs.forEach(job -> begin(SimNode.receipt(job)));
+    }
+    ask();
+    return true;
+  }
+
+  private void begin(Receipt id) {
+    Ledger.Grant grant = ledger(id).granted(id);
+    Ledger.Entry event = ledger(id).at(id.offset());
     grant.running = true;
     running.put(id, grant);
     known.add(id);
-    int msMax = world.strikes(Fault.HANG, 30) ? 2 * policy.getLeaseMs() : 15;
-    world.after(world.random.nextInt(msMax), () -> finish(id, event));
+    Invariant.FAIR_RETRIES.require(
+        points() <= Suspects.WORKER_POINTS, "a worker has too many suspects", event);
+    boolean isLong = world.hasLongJobs && event.offset % 30 == 7;
+    world.after(
+        world.random.nextInt(isLong ? 15 * policy.getLeaseMs() : 15), () -> finish(id, event));
+    extendLater(id);
   }
 
-  private void finish(AckId id, Ledger.Entry event) {
+  /** Only leases that have lasted without a break count. */
+  private int points() {
+    return running.entrySet().stream()
+        .filter(one -> one.getValue().equals(ledger(one.getKey()).at(one.getKey().offset()).grant))
+        .map(Map.Entry::getValue)
+        .filter(grant -> grant.running && !grant.continued && world.nowMs < grant.safeUntilMs)
+        .mapToInt(grant -> grant.lease.getPoints())
+        .sum();
+  }
+
+  private void extendLater(Receipt id) {
+    world.after(
+        policy.getLeaseMs() / 2,
+        () -> {
+          if (extendsLeases && running.containsKey(id)) {
+            answer(id, EXTEND);
+            extendLater(id);
+          }
+        });
+  }
+
+  private void finish(Receipt id, Ledger.Entry event) {
     Kind kind = world.handlersAreFixed ? Kind.FINE : event.kind;
-    if (!running.containsKey(id)) {
+    if (running.remove(id) == null) {
       return;
     }
     if (kind == Kind.CRASHES) {
       crash();
-    } else if (kind == Kind.FAILS) {
+      return;
+    }
+    ask();
+    if (kind == Kind.FAILS) {
       answer(id, Answer.newBuilder().setKind(AnswerKind.ANSWER_KIND_NACK).build());
     } else if (world.strikes(Fault.HANDLER, 6)) {
       answer(id, anyAnswer());
@@ -166,28 +175,36 @@ final class SimWorker {
     return answer.build();
   }
 
-  /** Answers a recent lease of any worker, which has usually ended. */
+  /** Answers a recent lease of any worker, which has usually ended. Or another user tries that. */
   void answerAnything() {
-    if (!known.isEmpty()) {
-      answer(world.any(known.subList(Math.max(0, known.size() - 10), known.size())), anyAnswer());
+    if (known.isEmpty()) {
+      return;
+    }
+    Receipt id = world.any(known.subList(Math.max(0, known.size() - 10), known.size()));
+    if (world.oneIn(4)) {
+      node.settle(
+          1,
+          id,
+          anyAnswer(),
+          accepted -> Invariant.LEASES_HOLD.require(!accepted, "another user has answered", id));
+    } else {
+      answer(id, world.oneIn(3) ? EXTEND : anyAnswer());
     }
   }
 
-  private void answer(AckId id, Answer answer) {
-    if (running.remove(id) != null) {
-      withoutResult.put(id, answer);
-    }
-    send(id, answer);
-  }
-
-  private void send(AckId id, Answer answer) {
-    if (stream != null) {
-      ledger(id.partitionId()).answered(id, member, answer);
-      stream.answer(id, answer);
-    }
-  }
-
-  void hasResult(AckId id) {
-    withoutResult.remove(id);
+  private void answer(Receipt id, Answer answer) {
+    long sentMs = world.nowMs;
+    ledger(id).answered(id, answer);
+    node.settle(
+        0,
+        id,
+        answer,
+        accepted -> {
+          if (accepted && answer.equals(EXTEND)) {
+            ledger(id).extended(id, sentMs);
+          } else if (accepted && answer.getKind() == AnswerKind.ANSWER_KIND_ACK) {
+            ledger(id).confirmed(id);
+          }
+        });
   }
 }

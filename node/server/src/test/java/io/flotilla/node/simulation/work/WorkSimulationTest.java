@@ -20,18 +20,6 @@ class WorkSimulationTest {
     Seeds.some(SEEDS).forEach(seed -> WorkSimulation.run(seed, null));
   }
 
-  /** A parked event was removed by compaction while it had a lease, and its key still waited. */
-  @Test
-  void compactionFreesTheKeyOfAParkedEvent() {
-    WorkSimulation.run(218, null);
-  }
-
-  /** A worker that resumed with an exclusive lease got other events, too. */
-  @Test
-  void aLeaseStaysExclusiveAfterAResume() {
-    WorkSimulation.run(242, null);
-  }
-
   @ParameterizedTest
   @EnumSource
   void eachMutantBreaksItsInvariant(Mutant mutant) {

@@ -1,17 +1,19 @@
 package io.flotilla.node.simulation.work;
 
 import com.google.common.base.Joiner;
+import io.flotilla.proto.internal.v1.TakeJobsRequest;
 import java.util.Comparator;
 import java.util.EnumSet;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The clock, the chance, the faults and the coordinator of one simulation. One thread. */
+/** The clock, the chance, and the faults of one simulation. One thread. */
 final class World {
   static final String GROUP = "g";
 
@@ -22,11 +24,10 @@ final class World {
   enum Fault {
     DELAY,
     LINK,
-    RESUME,
-    EXPEL,
-    LEAVE,
+    LOSS,
+    FREEZE,
     CRASH,
-    HANG,
+    LONG_JOB,
     HANDLER,
     STRAY_ANSWER,
     BAD_EVENT,
@@ -41,6 +42,7 @@ final class World {
     READ,
     MEMORY,
     RESOLVE,
+    REDRIVE,
     RESET
   }
 
@@ -68,8 +70,11 @@ final class World {
   final Set<Fault> faults = EnumSet.noneOf(Fault.class);
   final boolean unordered;
 
-  /** What the coordinator knows. */
-  final Set<Long> members = new HashSet<>();
+  /** Whether some jobs take many lease times, up to minutes. That outlasts the faults. */
+  final boolean hasLongJobs;
+
+  /** The requests for jobs, by their ids. */
+  final Map<Long, TakeJobsRequest> takes = new HashMap<>();
 
   long generation = 1;
 
@@ -92,6 +97,7 @@ final class World {
         faults.add(fault);
       }
     }
+    this.hasLongJobs = faults.contains(Fault.LONG_JOB);
   }
 
   boolean oneIn(int count) {

@@ -1,0 +1,163 @@
+package io.flotilla.client.internal.admin;
+
+import io.flotilla.client.FlotillaClientException;
+import io.flotilla.client.WorkGroups;
+import io.flotilla.client.internal.connection.UnaryCalls.Repeat;
+import io.flotilla.proto.v1.DeadLetterOrigin;
+import io.flotilla.proto.v1.Job;
+import io.flotilla.proto.v1.JobFilter;
+import io.flotilla.proto.v1.ReceiveRequest;
+import io.flotilla.proto.v1.ReceiveResponse;
+import io.flotilla.proto.v1.RetryEventsRequest;
+import io.flotilla.proto.v1.RetryEventsResponse;
+import io.flotilla.proto.v1.SettleRequest;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * Sends dead letters back to their work group. It reads them as a worker of a group of its own,
+ * because a consumer group's offsets would expire, and all old dead letters would then be sent back
+ * again. Blocks; used once.
+ */
+final class Redrive {
+  private static final String HEADER = "__dlq.errors.";
+  private static final int JOBS_MAX = 1_000;
+
+  /** It ends when no dead letter from before its start has come for this long. */
+  private static final int QUIET_MS = 1_000;
+
+  private record Source(String topic, long topicId, int partition) {}
+
+  private final WorkGroupCalls calls;
+  private final String group;
+  private final ReceiveRequest request;
+  private final List<List<String>> held = new ArrayList<>();
+  private long read;
+  private long reopened;
+  private long removed;
+
+  Redrive(WorkGroupCalls calls, String group, String topic) {
+    this.calls = calls;
+    this.group = group;
+    this.request =
+        ReceiveRequest.newBuilder()
+            .setGroup(group + "-redrive")
+            .addTopics(topic)
+            .setWorker("redrive")
+            .setUnordered(true)
+            .setMaxJobs(JOBS_MAX)
+            .setWaitMs(QUIET_MS)
+            .build();
+  }
+
+  WorkGroups.Redriven run() {
+    // A mistyped name must fail before it creates a group.
+    var unused = calls.listJobs(group, request.getTopics(0), JobFilter.JOB_FILTER_RUNNING, 1);
+    try {
+      readAll();
+    } finally {
+      held.stream()
+          .filter(some -> !some.isEmpty())
+          .forEach(some -> settle(SettleRequest.newBuilder().addAllRelease(some)));
+      settle(SettleRequest.newBuilder().setStopping(true));
+    }
+    return new WorkGroups.Redriven(reopened, removed, read - reopened - removed);
+  }
+
+  /** Jobs that fail again become new dead letters. Those are left for the next time. */
+  private void readAll() {
+    long startMs = Long.MAX_VALUE;
+    long busyNanos = System.nanoTime();
+    do {
+      ReceiveResponse response = calls.call(stub -> stub.receive(request), Repeat.IDEMPOTENT);
+      long untilMs = Math.min(startMs, response.getClockUnixMs());
+      startMs = untilMs;
+      held.add(new ArrayList<>(receipts(response.getJobsList())));
+      List<Job> old =
+          response.getJobsList().stream()
+              .filter(job -> job.getReceived().getAppendTimeUnixMs() <= untilMs)
+              .toList();
+      if (!old.isEmpty()) {
+        sendBack(old);
+        busyNanos = System.nanoTime();
+      } else if (response.getJobsCount() == 0) {
+        return;
+      }
+    } while (System.nanoTime() - busyNanos < TimeUnit.MILLISECONDS.toNanos(QUIET_MS));
+  }
+
+  private static List<String> receipts(List<Job> jobs) {
+    return jobs.stream().map(Job::getReceipt).toList();
+  }
+
+  private void sendBack(List<Job> letters) {
+    Map<Source, List<DeadLetterOrigin>> origins = new HashMap<>();
+    letters.forEach(letter -> addOrigin(letter, origins));
+    origins.forEach(this::reopen);
+    List<String> receipts = receipts(letters);
+    settle(SettleRequest.newBuilder().addAllAck(receipts));
+    held.get(held.size() - 1).removeAll(Set.copyOf(receipts));
+    read += letters.size();
+  }
+
+  /** Anybody may have published to the topic, so any header may be missing or wrong. */
+  private void addOrigin(Job letter, Map<Source, List<DeadLetterOrigin>> origins) {
+    Map<String, String> headers = new HashMap<>();
+    letter
+        .getReceived()
+        .getEvent()
+        .getHeadersList()
+        .forEach(one -> headers.put(one.getKey(), one.getValue().toStringUtf8()));
+    UnaryOperator<String> header = name -> headers.getOrDefault(HEADER + name, "");
+    if (header.apply("group").equals(group)
+        && header.apply("partition").matches("[0-9]{1,9}")
+        && Stream.of("topic.id", "offset", "append.time")
+            .map(header)
+            .allMatch(text -> text.matches("[0-9]{1,18}"))) {
+      Source source =
+          new Source(
+              header.apply("topic"),
+              Long.parseLong(header.apply("topic.id")),
+              Integer.parseInt(header.apply("partition")));
+      origins
+          .computeIfAbsent(source, any -> new ArrayList<>())
+          .add(
+              DeadLetterOrigin.newBuilder()
+                  .setPartition(source.partition)
+                  .setOffset(Long.parseLong(header.apply("offset")))
+                  .setAppendTimeUnixMs(Long.parseLong(header.apply("append.time")))
+                  .build());
+    }
+  }
+
+  private void reopen(Source source, List<DeadLetterOrigin> events) {
+    var retry = RetryEventsRequest.newBuilder().setGroup(group).addAllReopen(events);
+    retry.getSelectionBuilder().setTopic(source.topic).setTopicId(source.topicId);
+    try {
+      RetryEventsResponse done = calls.call(stub -> stub.retryEvents(retry.build()), Repeat.ONCE);
+      reopened += done.getChangedEvents();
+      removed += done.getRemovedEvents();
+    } catch (FlotillaClientException e) {
+      switch (e.reason()) {
+        case ERROR_REASON_TOPIC_NOT_FOUND,
+            ERROR_REASON_WRONG_TOPIC_INCARNATION,
+            ERROR_REASON_PARTITION_NOT_FOUND,
+            ERROR_REASON_INVALID_ARGUMENT ->
+            removed += events.size();
+        default -> throw e;
+      }
+    }
+  }
+
+  private void settle(SettleRequest.Builder answers) {
+    SettleRequest named =
+        answers.setGroup(request.getGroup()).setWorker(request.getWorker()).build();
+    var unused = calls.call(stub -> stub.settle(named), Repeat.IDEMPOTENT);
+  }
+}

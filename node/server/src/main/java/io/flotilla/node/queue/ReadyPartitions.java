@@ -1,0 +1,171 @@
+package io.flotilla.node.queue;
+
+import com.google.common.primitives.Ints;
+import io.flotilla.proto.internal.v1.ReadyJobs;
+import io.flotilla.proto.internal.v1.TakeJobsRequest;
+import io.flotilla.proto.internal.v1.TakeJobsResponse;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the partition from which a waiting Receive call takes its jobs. If a call asked several
+ * leaders at once, it could get more jobs than its worker can begin. So leaders report where jobs
+ * are ready, and the calls take from those partitions in rotation. Not thread-safe.
+ */
+public final class ReadyPartitions {
+  /** Leaders count their ready jobs only up to this number. */
+  static final int PLENTY = 16;
+
+  /** A partition is left out for this long if it was empty, although its report says otherwise. */
+  public static final long PAUSE_MS = 50;
+
+  /** A partition whose response is this late gets no further calls. */
+  private static final long OVERDUE_MS = 2_000;
+
+  private static final int BYTES_MIN = 16 << 10;
+  private static final int BYTES_MAX = 512 << 10;
+  private static final int DEAD_LETTERS_MAX = 16;
+
+  private record Sent(TakeJobsRequest request, long ms) {}
+
+  private static final class Source {
+    final long id;
+    final List<Sent> sent = new ArrayList<>(0); // oldest first
+    ReadyJobs reported = ReadyJobs.getDefaultInstance();
+
+    /** From the last response with jobs, which may overtake the report. */
+    ReadyJobs taken = ReadyJobs.getDefaultInstance();
+
+    long pausedUntilMs = Long.MIN_VALUE;
+    int jobBytes;
+
+    Source(long id) {
+      this.id = id;
+    }
+
+    int usedPoints(long worker) {
+      int later =
+          taken.getVersion() > reported.getVersion() ? taken.getUsedPointsOrDefault(worker, 0) : 0;
+      return Math.max(later, reported.getUsedPointsOrDefault(worker, 0));
+    }
+
+    boolean hasJobs() {
+      return reported.getJobs() == PLENTY
+          || reported.getJobs() > sent.stream().mapToInt(one -> one.request.getCount()).sum();
+    }
+
+    boolean mayBeAsked(long nowMs) {
+      return nowMs >= pausedUntilMs && (sent.isEmpty() || nowMs - sent.get(0).ms < OVERDUE_MS);
+    }
+  }
+
+  private final Map<Long, Source> sources = new HashMap<>();
+  private final Set<Source> rotation = new LinkedHashSet<>(); // those with anything ready
+  private final Set<String> askingForSuspects = new HashSet<>(); // workers
+
+  /** Takes a leader's report. */
+  public void report(long partitionId, ReadyJobs jobs) {
+    Source source = sources.computeIfAbsent(partitionId, Source::new);
+    source.reported = jobs;
+    source.pausedUntilMs = Long.MIN_VALUE;
+    boolean any = jobs.getJobs() > 0 || jobs.getSuspectPoints() > 0 || jobs.getDeadLetters();
+    var unused = any ? rotation.add(source) : rotation.remove(source);
+  }
+
+  /** A partition is left out until its next report. Its workers may still run its suspects. */
+  public void lost(long partitionId) {
+    Source source = sources.get(partitionId);
+    if (source != null) {
+      rotation.remove(source);
+      source.reported =
+          source.taken.getVersion() > source.reported.getVersion() ? source.taken : source.reported;
+      source.taken = ReadyJobs.getDefaultInstance();
+    }
+  }
+
+  /** Forgets a partition that was deleted. */
+  public void remove(long partitionId) {
+    rotation.remove(sources.remove(partitionId));
+  }
+
+  /** Whether no leader reports anything. */
+  public boolean isEmpty() {
+    return rotation.isEmpty();
+  }
+
+  /**
+   * Completes a request with a partition, and with limits for bytes and suspects. {@link #ended}
+   * must follow.
+   *
+   * @param knowsPoints false while the first report of some partition is still to come
+   * @return null if no partition has anything for it
+   */
+  public @Nullable TakeJobsRequest choose(TakeJobsRequest wanted, boolean knowsPoints, long nowMs) {
+    int free = knowsPoints && !wanted.getDeadLetters() ? -1 : 0; // Counted only if needed.
+    for (Source source : rotation) {
+      int needed = source.reported.getSuspectPoints();
+      free = free < 0 && needed > 0 ? freePoints(wanted) : free;
+      boolean suspects = needed > 0 && needed <= free;
+      if (source.mayBeAsked(nowMs)
+          && (wanted.getDeadLetters()
+              ? source.reported.getDeadLetters()
+              : suspects || source.hasJobs())) {
+        return send(source, wanted.toBuilder().setFreePoints(suspects ? free : 0), nowMs);
+      }
+    }
+    return null;
+  }
+
+  private int freePoints(TakeJobsRequest wanted) {
+    if (askingForSuspects.contains(wanted.getWorker())) {
+      return 0;
+    }
+    long worker = Hashes.worker(wanted.getOwner(), wanted.getWorker());
+    int used = sources.values().stream().mapToInt(one -> one.usedPoints(worker)).sum();
+    return Math.max(0, Suspects.WORKER_POINTS - used);
+  }
+
+  private TakeJobsRequest send(Source source, TakeJobsRequest.Builder request, long nowMs) {
+    if (request.getDeadLetters()) {
+      request.setCount(DEAD_LETTERS_MAX);
+    }
+    if (request.getFreePoints() > 0) {
+      askingForSuspects.add(request.getWorker());
+    }
+    int one = source.jobBytes + source.jobBytes / 8;
+    int all = (int) Math.min(BYTES_MAX, (long) one * request.getCount());
+    TakeJobsRequest built =
+        request.setPartitionId(source.id).setBytes(Ints.max(BYTES_MIN, one, all)).build();
+    source.sent.add(new Sent(built, nowMs));
+    rotation.remove(source);
+    rotation.add(source);
+    return built;
+  }
+
+  /** Takes the response to a chosen request; null if it has failed, or was not sent. */
+  public void ended(TakeJobsRequest request, @Nullable TakeJobsResponse response, long nowMs) {
+    if (request.getFreePoints() > 0) {
+      askingForSuspects.remove(request.getWorker());
+    }
+    Source source = sources.get(request.getPartitionId());
+    if (source == null) {
+      return;
+    }
+    source.sent.removeIf(one -> one.request.getId() == request.getId());
+    if (response == null || response.getLargestBytes() == 0) {
+      source.pausedUntilMs = nowMs + PAUSE_MS;
+      return;
+    }
+    source.jobBytes = response.getLargestBytes();
+    if (request.getFreePoints() > 0
+        && response.getReady().getVersion() >= source.taken.getVersion()) {
+      source.taken = response.getReady();
+    }
+  }
+}

@@ -55,6 +55,8 @@ public interface WorkGroups {
    * @param reopened events that the group's workers get again
    * @param removed dead letters whose events are gone, by retention or with their topic
    * @param ignored events that are no dead letters of this group, or that were open already
+   * @param left dead letters that remain for a later call: the caller may not read their topic, or
+   *     a call that was interrupted in the last minute has them
    */
-  record Redriven(long reopened, long removed, long ignored) {}
+  record Redriven(long reopened, long removed, long ignored, long left) {}
 }

@@ -41,13 +41,13 @@ final class WorkFigures {
   private static final int HELD = 10;
 
   private final TestCluster cluster;
-  private final FlotillaClient client;
+
   private final WorkBench bench;
   private final AtomicInteger stubs = new AtomicInteger();
 
-  private WorkFigures(TestCluster cluster, FlotillaClient client, Producer producer) {
+  private WorkFigures(TestCluster cluster, Producer producer) {
     this.cluster = cluster;
-    this.client = client;
+
     this.bench = new WorkBench(cluster::createTopic, producer::publish);
   }
 
@@ -80,7 +80,7 @@ final class WorkFigures {
     try (TestCluster cluster = TestCluster.of(nodes).with(DiskFigures.NO_BALANCING).start();
         FlotillaClient client = BackupBench.client(cluster);
         Producer producer = client.producer()) {
-      Map<String, Runnable> wanted = new WorkFigures(cluster, client, producer).all();
+      Map<String, Runnable> wanted = new WorkFigures(cluster, producer).all();
       if (!names.contains("work")) {
         assertThat(names).as("figures of work run without others").isSubsetOf(wanted.keySet());
         wanted.keySet().retainAll(names);

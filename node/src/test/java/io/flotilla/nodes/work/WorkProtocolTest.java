@@ -221,11 +221,10 @@ class WorkProtocolTest extends WorkFixture {
       var retry =
           RetryEventsRequest.newBuilder().setGroup(group).setSelection(offset(0).clearEvents());
       retry.addReopenBuilder().setAppendTimeUnixMs(1);
-      var unused = work().retryEvents(retry.build());
+      assertThat(work().retryEvents(retry.build()).getRemovedEvents()).isEqualTo(1);
       publishKeyed("a2");
 
       worker.next("a2");
-      assertThat(progress().getWork().getSupersededEvents()).isEqualTo(1);
     }
   }
 
@@ -316,12 +315,17 @@ class WorkProtocolTest extends WorkFixture {
   }
 
   @Test
-  void aGroupCannotBeDeletedWhileAWorkerIsListed() {
+  void aGroupCannotBeDeletedWhileAWorkerIsListedOrAJobRuns() {
+    publishKeyed("a1");
     StubWorker dead = worker(asking());
-    dead.receive();
+    dead.next("a1");
     assertThat(cluster.flotilla(1, "group", "delete", group, "--yes")).contains(dead.name);
 
     cluster.flotilla(0, "group", "remove-member", group, dead.name);
+    dead.settle(
+        SettleRequest.newBuilder().setStopping(true)); // Its node has not reported its job yet.
+    assertThat(cluster.flotilla(1, "group", "delete", group, "--yes")).contains("still run 1 job");
+    skip(offset(0).setEndLeases(true));
     cluster.flotilla(0, "group", "delete", group, "--yes");
   }
 

@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -154,6 +155,22 @@ class WorkUsersTest {
 
       access.changeRules(
           "taxes", List.of(topic(Operation.OPERATION_WRITE, "dead-taxes", false)), List.of());
+      assertThat(worker.next().getReceived().getOffset()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void workGoesOnWhenARevokedPermissionIsGivenBack() {
+    fill("rents", 2);
+    List<AccessRule> read = List.of(topic(Operation.OPERATION_READ, "rents*", false));
+    try (StubWorker worker = worker(user("rents"), asking("rents"));
+        StubWorker idle = worker(nodes.adminToken(), asking("unrelated"))) {
+      worker.ack(worker.next());
+      access.changeRules("rents", List.of(), read);
+      fill("unrelated", 0); // The node chooses the partitions again, during the next calls.
+      IntStream.range(0, 3).forEach(i -> idle.receive());
+      access.changeRules("rents", read, List.of());
+
       assertThat(worker.next().getReceived().getOffset()).isEqualTo(1);
     }
   }

@@ -110,7 +110,7 @@ final class FlotillaCommand {
             () -> TopicCommand.table())
         .with(
             "group",
-            "Lists, describes, resets and deletes consumer groups.",
+            "Shows and changes consumer groups and work groups.",
             () -> GroupCommand.table())
         .with("cluster", "Inspects and manages the cluster.", () -> ClusterCommands.cluster())
         .with(

@@ -111,6 +111,9 @@ public final class GroupDiagnosis {
 
   /** The group's status in one sentence. */
   public String message() {
+    if (group.state() == State.PAUSED) {
+      return group.name() + " is paused";
+    }
     boolean well = lags.stream().noneMatch(lag -> lag.status().isWrong());
     if (lags.stream().anyMatch(GroupDiagnosis::neverCommits)) {
       return group.name() + " has members that do not commit";

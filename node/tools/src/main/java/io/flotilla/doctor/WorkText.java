@@ -58,6 +58,11 @@ public final class WorkText {
         + (done.removed() == 0
             ? ""
             : "; " + eventsAre(done.removed()) + " no longer in the original topic")
+        + (done.left() == 0
+            ? ""
+            : "; "
+                + eventsAre(done.left())
+                + " left: try again in a minute, as a user who may read the original topics")
         + (done.ignored() == 0
             ? ""
             : "; left out "

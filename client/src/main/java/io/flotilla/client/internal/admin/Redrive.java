@@ -3,6 +3,7 @@ package io.flotilla.client.internal.admin;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.WorkGroups;
 import io.flotilla.client.internal.connection.UnaryCalls.Repeat;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.DeadLetterOrigin;
 import io.flotilla.proto.v1.Job;
 import io.flotilla.proto.v1.JobFilter;
@@ -12,9 +13,12 @@ import io.flotilla.proto.v1.RetryEventsRequest;
 import io.flotilla.proto.v1.RetryEventsResponse;
 import io.flotilla.proto.v1.SettleRequest;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
@@ -38,7 +42,8 @@ final class Redrive {
   private final String group;
   private final ReceiveRequest request;
   private final List<List<String>> held = new ArrayList<>();
-  private long read;
+  private long ignored;
+  private long left;
   private long reopened;
   private long removed;
 
@@ -67,7 +72,15 @@ final class Redrive {
           .forEach(some -> settle(SettleRequest.newBuilder().addAllRelease(some)));
       settle(SettleRequest.newBuilder().setStopping(true));
     }
-    return new WorkGroups.Redriven(reopened, removed, read - reopened - removed);
+    left +=
+        calls
+            .listJobs(
+                request.getGroup(),
+                request.getTopics(0),
+                JobFilter.JOB_FILTER_RUNNING,
+                Integer.MAX_VALUE)
+            .size();
+    return new WorkGroups.Redriven(reopened, removed, ignored, left);
   }
 
   /** Jobs that fail again become new dead letters. Those are left for the next time. */
@@ -97,17 +110,28 @@ final class Redrive {
   }
 
   private void sendBack(List<Job> letters) {
-    Map<Source, List<DeadLetterOrigin>> origins = new HashMap<>();
-    letters.forEach(letter -> addOrigin(letter, origins));
-    origins.forEach(this::reopen);
-    List<String> receipts = receipts(letters);
+    Map<Source, Map<String, DeadLetterOrigin>> origins = new HashMap<>(); // by receipt
+    List<String> foreign =
+        receipts(letters.stream().filter(one -> !addOrigin(one, origins)).toList());
+    ack(Set.copyOf(foreign));
+    ignored += foreign.size();
+    origins.forEach(
+        (source, some) -> {
+          if (reopen(source, some.values())) {
+            ack(some.keySet());
+          } else {
+            left += some.size();
+          }
+        });
+  }
+
+  private void ack(Set<String> receipts) {
     settle(SettleRequest.newBuilder().addAllAck(receipts));
-    held.get(held.size() - 1).removeAll(Set.copyOf(receipts));
-    read += letters.size();
+    held.get(held.size() - 1).removeAll(receipts);
   }
 
   /** Anybody may have published to the topic, so any header may be missing or wrong. */
-  private void addOrigin(Job letter, Map<Source, List<DeadLetterOrigin>> origins) {
+  private boolean addOrigin(Job letter, Map<Source, Map<String, DeadLetterOrigin>> origins) {
     Map<String, String> headers = new HashMap<>();
     letter
         .getReceived()
@@ -126,33 +150,42 @@ final class Redrive {
               Long.parseLong(header.apply("topic.id")),
               Integer.parseInt(header.apply("partition")));
       origins
-          .computeIfAbsent(source, any -> new ArrayList<>())
-          .add(
+          .computeIfAbsent(source, any -> new LinkedHashMap<>())
+          .put(
+              letter.getReceipt(),
               DeadLetterOrigin.newBuilder()
                   .setPartition(source.partition)
                   .setOffset(Long.parseLong(header.apply("offset")))
                   .setAppendTimeUnixMs(Long.parseLong(header.apply("append.time")))
                   .build());
+      return true;
     }
+    return false;
   }
 
-  private void reopen(Source source, List<DeadLetterOrigin> events) {
+  /** Returns false if the caller may not do that. */
+  private boolean reopen(Source source, Collection<DeadLetterOrigin> events) {
     var retry = RetryEventsRequest.newBuilder().setGroup(group).addAllReopen(events);
     retry.getSelectionBuilder().setTopic(source.topic).setTopicId(source.topicId);
     try {
       RetryEventsResponse done = calls.call(stub -> stub.retryEvents(retry.build()), Repeat.ONCE);
       reopened += done.getChangedEvents();
       removed += done.getRemovedEvents();
+      ignored += events.size() - done.getChangedEvents() - done.getRemovedEvents();
     } catch (FlotillaClientException e) {
-      switch (e.reason()) {
+      switch (Objects.requireNonNullElse(e.reason(), ErrorReason.ERROR_REASON_UNSPECIFIED)) {
         case ERROR_REASON_TOPIC_NOT_FOUND,
             ERROR_REASON_WRONG_TOPIC_INCARNATION,
             ERROR_REASON_PARTITION_NOT_FOUND,
             ERROR_REASON_INVALID_ARGUMENT ->
             removed += events.size();
+        case ERROR_REASON_PERMISSION_DENIED -> {
+          return false;
+        }
         default -> throw e;
       }
     }
+    return true;
   }
 
   private void settle(SettleRequest.Builder answers) {

@@ -1,5 +1,6 @@
 package io.flotilla.client.internal.work;
 
+import io.flotilla.client.ConsumerHealth;
 import io.flotilla.client.NackException;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.WorkOptions;
@@ -12,16 +13,21 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The events of a worker, from their delivery until their handler has ended. Two events of a key
  * never run at once. Guarded by the worker's monitor.
  */
 final class Leases {
+  private static final Logger LOG = LoggerFactory.getLogger(Leases.class);
+
   /** The lease time. It is short, because others wait this long for the events of a dead worker. */
   static final Duration TIME = Duration.ofSeconds(10);
 
@@ -30,6 +36,9 @@ final class Leases {
 
   /** A handler that ignores the interrupt at its timeout keeps its key for this much longer. */
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** Later, a lease could expire before its first extension. */
+  private static final long BEGIN_NANOS_MAX = TIME.minusSeconds(2).toNanos();
 
   private record Key(String topic, int partition, ByteBuffer bytes) {}
 
@@ -85,7 +94,7 @@ final class Leases {
   @Nullable Lease begin(long nowNanos) {
     for (Iterator<Lease> each = waiting.iterator(); each.hasNext(); ) {
       Lease lease = each.next();
-      if (nowNanos - lease.renewedNanos >= TIME.toNanos()) { // Another worker may have its key.
+      if (nowNanos - lease.renewedNanos >= BEGIN_NANOS_MAX) {
         each.remove();
         answer(lease, Answer.RELEASE);
       } else if (lease.key == null || runningKeys.add(lease.key)) {
@@ -134,7 +143,11 @@ final class Leases {
       if (overNanos >= 0 && !lease.timedOut) {
         lease.timedOut = true;
         interrupt(lease);
-      } else if (overNanos >= GRACE_NANOS) {
+      } else if (overNanos >= GRACE_NANOS && !lease.over) {
+        LOG.warn(
+            "a handler ignores its interrupt, and keeps its thread event={} workGroup={}",
+            lease.event,
+            options.group());
         answer(lease, tooSlow());
       }
     }
@@ -163,6 +176,21 @@ final class Leases {
     lease.over = true;
     interrupt(lease);
     return true;
+  }
+
+  /** Describes the oldest handler that has ignored its timeout. Only a restart may end it. */
+  Optional<ConsumerHealth> stuck(long nowNanos) {
+    return running.stream()
+        .filter(lease -> lease.timedOut && lease.over)
+        .findFirst()
+        .map(
+            lease ->
+                new ConsumerHealth(
+                    ConsumerHealth.State.RETRYING,
+                    Duration.ofNanos(nowNanos - lease.sinceNanos).minus(options.timeout()),
+                    "the handler of "
+                        + lease.event
+                        + " has exceeded its timeout, and ignores the interrupt"));
   }
 
   /** The leases that must be extended from time to time. */

@@ -273,7 +273,11 @@ public final class LeasingWorker implements Worker {
         return new ConsumerHealth(State.CLOSED, Duration.ZERO, "");
       }
       State state = calls.problems.everSucceeded() ? State.WORKING : State.STARTING;
-      return calls.problems.health().orElse(new ConsumerHealth(state, Duration.ZERO, ""));
+      return calls
+          .problems
+          .health()
+          .or(() -> leases.stuck(System.nanoTime()))
+          .orElse(new ConsumerHealth(state, Duration.ZERO, ""));
     }
   }
 

@@ -55,6 +55,7 @@ final class Receiver {
   private @Nullable FlotillaClientException failure;
   private int lastCount; // 0: there are no events, or no server, and one call is enough
   private int failures;
+  private long succeededNanos = System.nanoTime();
   private long pausedUntilNanos = System.nanoTime();
 
   Receiver(WorkerCalls calls, Leases leases) {
@@ -146,6 +147,7 @@ final class Receiver {
     failures = 0;
     lastCount = response.getJobsCount();
     long nowNanos = System.nanoTime();
+    succeededNanos = nowNanos;
     if (lastCount > 0) {
       prefetch.leasedAfter(TimeUnit.NANOSECONDS.toMillis(nowNanos - call.sentNanos));
     }
@@ -158,7 +160,9 @@ final class Receiver {
   }
 
   private void failed(Call call, CallError error) {
-    calls.problems.failed(request.getGroup(), call.route, error, error.errorClass());
+    if (!error.retryable() || call.sentNanos - succeededNanos >= 0) {
+      calls.problems.failed(request.getGroup(), call.route, error, error.errorClass());
+    }
     if (error.permanent() || (!error.retryable() && !calls.problems.everSucceeded())) {
       failure = error.toException();
     }

@@ -6,6 +6,7 @@ import io.flotilla.client.internal.connection.ServerRoute;
 import io.flotilla.client.internal.work.Leases.Lease;
 import io.flotilla.proto.v1.SettleRequest;
 import io.flotilla.proto.v1.SettleResponse;
+import io.flotilla.retry.ErrorClass;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -14,12 +15,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /**
- * Sends a worker's answers and extensions until they have a result. Each partition has calls of its
- * own, so that one without a leader delays no other. Whatever comes during a call goes with the
- * next one. A call that takes long is repeated on another server, since its leases would expire
- * before its deadline. Guarded by the worker's monitor.
+ * Sends a worker's answers and extensions until they have a result. Whatever comes during a call
+ * goes with the next one. A call that takes long is repeated on another server, since its leases
+ * would expire before its deadline. Each of its partitions then gets calls of its own, so that one
+ * without a leader delays no other. Guarded by the worker's monitor.
  */
 final class Settler {
   private static final long EXTEND_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -31,17 +33,19 @@ final class Settler {
   private static final int NACKS_MAX = 100;
 
   private record Partition(String topic, int number) {
+    static final Partition ALL = new Partition("", 0);
+
     static Partition of(Lease lease) {
       return new Partition(lease.event.topic(), lease.event.partition());
     }
 
     @Override
     public String toString() {
-      return topic + "-" + number;
+      return equals(ALL) ? "its partitions" : topic + "-" + number;
     }
   }
 
-  /** What has no result yet, in one partition. */
+  /** What has no result yet, in one partition or in all others. */
   private final class Unsettled {
     final Partition partition;
     final Map<Lease, Answer> answers = new LinkedHashMap<>();
@@ -64,8 +68,32 @@ final class Settler {
     this.calls = calls;
   }
 
+  private Unsettled of(Lease lease) {
+    Unsettled own = partitions.get(Partition.of(lease));
+    return own != null ? own : partitions.computeIfAbsent(Partition.ALL, Unsettled::new);
+  }
+
+  private void split(Unsettled all) {
+    partitions.remove(Partition.ALL);
+    calls.problems.forget(Partition.ALL);
+    Function<Lease, Unsettled> own =
+        lease ->
+            partitions.computeIfAbsent(
+                Partition.of(lease),
+                partition -> {
+                  Unsettled part = new Unsettled(partition);
+                  part.route = all.route;
+                  part.tries = all.tries;
+                  part.nextNanos = all.nextNanos;
+                  return part;
+                });
+    all.answers.forEach((lease, answer) -> own.apply(lease).answers.put(lease, answer));
+    all.extensions.forEach(lease -> own.apply(lease).extensions.add(lease));
+    all.answers.clear();
+  }
+
   void answer(Lease lease, Answer answer) {
-    Unsettled unsettled = partitions.computeIfAbsent(Partition.of(lease), Unsettled::new);
+    Unsettled unsettled = of(lease);
     unsettled.extensions.remove(lease);
     unsettled.answers.put(lease, answer);
     unconfirmed++;
@@ -76,17 +104,16 @@ final class Settler {
     if (leases.stream().anyMatch(lease -> nowNanos - lease.renewedNanos >= EXTEND_NANOS)) {
       leases.stream()
           .filter(lease -> nowNanos - lease.renewedNanos >= EXTEND_NANOS / 2)
-          .forEach(
-              lease ->
-                  partitions
-                      .computeIfAbsent(Partition.of(lease), Unsettled::new)
-                      .extensions
-                      .add(lease));
+          .forEach(lease -> of(lease).extensions.add(lease));
     }
   }
 
   /** Starts the calls that are due. */
   void flush(long nowNanos) {
+    Unsettled all = partitions.get(Partition.ALL);
+    if (all != null && all.tries > 0 && nowNanos - all.nextNanos >= 0) {
+      split(all);
+    }
     for (Unsettled one : List.copyOf(partitions.values())) {
       if (one.tries == 0 || nowNanos - one.nextNanos >= 0) {
         send(one, nowNanos);
@@ -140,6 +167,9 @@ final class Settler {
 
   private void responded(Unsettled one, int number) {
     calls.problems.succeeded(one.partition);
+    if (number == one.lastCall && one.tries > 1) {
+      calls.turnTo(one.route);
+    }
     one.tries = number == one.lastCall ? 0 : one.tries;
     if (one.answers.isEmpty() && one.extensions.isEmpty()) {
       partitions.remove(one.partition, one);
@@ -149,7 +179,11 @@ final class Settler {
   private void failed(Unsettled one, int number, CallError error) {
     if (one.tries > 0 && one.equals(partitions.get(one.partition))) {
       if (number == one.lastCall || one.tries > 1) {
-        calls.problems.failed(one.partition, one.route, error, error.errorClass());
+        calls.problems.failed(
+            one.partition,
+            one.route,
+            error,
+            error.permanent() ? ErrorClass.TEMPORARY : error.errorClass());
       }
       if (number == one.lastCall) {
         long pauseNanos = TimeUnit.MILLISECONDS.toNanos(RetryPause.pauseMs(one.tries, error));

@@ -62,6 +62,11 @@ final class WorkerCalls {
     route = route.equals(failed) ? cluster.topology().after(failed) : route;
   }
 
+  /** This server has responded where another has not. */
+  void turnTo(ServerRoute working) {
+    route = working;
+  }
+
   /** Starts a call. One of the two callbacks follows, with the monitor held. */
   <T> void call(
       ServerRoute to,

@@ -90,6 +90,7 @@ class LeasesTest {
 
     leases.checkTimes(65 * SECOND);
     assertThat(leases.inUse()).isEmpty();
+    assertThat(leases.stuck(65 * SECOND)).isPresent();
     leases.end(stuck, Answer.ACK);
     assertThat(answers).containsExactly("a1 NACK");
   }

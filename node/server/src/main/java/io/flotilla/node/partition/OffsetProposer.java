@@ -15,6 +15,7 @@ import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.ResolveFailing;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.Map;
 import java.util.Set;
@@ -128,6 +129,36 @@ public final class OffsetProposer {
    * @param appendMs when that event was appended, in milliseconds since 1970; 0 = there is none
    */
   public record Waiting(long offset, long appendMs) {}
+
+  /**
+   * Takes the events out of a redrive that are not the ones that their dead letters name. After a
+   * forced recovery, offsets are used again. Reads batches, but never the bucket.
+   */
+  public OffsetCommand withKnownOrigins(OffsetCommand redrive) {
+    ResolveFailing.Builder events = redrive.getResolve().toBuilder();
+    StoredBatch batch = StoredBatch.getDefaultInstance();
+    for (int i = 0; i < events.getOffsetsCount(); i++) {
+      long offset = events.getOffsets(i);
+      if (offset < partition.logStartOffset()
+          || offset >= partition.bounds().end()
+          || partition.isEvicted(offset)) {
+        continue;
+      }
+      if (offset < batch.getBaseOffset() || offset >= BatchOffsets.next(batch)) {
+        LogCursor cursor = partition.open(offset, Isolation.READ_UNCOMMITTED, "");
+        batch =
+            cursor.next(1).batches().stream().findFirst().orElse(StoredBatch.getDefaultInstance());
+        cursor.requireLoaded();
+      }
+      int index = BatchOffsets.indexOf(batch, offset);
+      if (index >= batch.getBatch().getEventCount()
+          || BatchOffsets.of(batch, index) != offset
+          || batch.getAppendTimeUnixMs() != events.getReopenAppendUnixMs(i)) {
+        events.setOffsets(i, -1);
+      }
+    }
+    return redrive.toBuilder().setResolve(events).build();
+  }
 
   /** The rows of a work group. */
   public WorkRows workRows(String group) {

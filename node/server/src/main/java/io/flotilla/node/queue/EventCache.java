@@ -79,10 +79,6 @@ final class EventCache {
       }
     }
 
-    long appendUnixMs() {
-      return batch.getAppendTimeUnixMs();
-    }
-
     /** Why {@link #event} has returned null. */
     String problem() {
       return problem;
@@ -106,6 +102,11 @@ final class EventCache {
     }
   }
 
+  private static final class Reading {
+    long pausedUntilMs = Long.MIN_VALUE;
+    String problem = "";
+  }
+
   private final WorkLog log;
   private final BatchLimits limits;
   private final NavigableMap<Long, Span> spans = new TreeMap<>();
@@ -114,8 +115,11 @@ final class EventCache {
   private long stepBytes;
   private long nowMs;
   private long usedMs;
-  private long pausedUntilMs = Long.MIN_VALUE;
-  private String problem = "";
+
+  // An offset that cannot be scanned must not hold up the events before it.
+  private final Reading scanning = new Reading();
+  private final Reading leasing = new Reading();
+  private Reading reading = scanning;
 
   EventCache(WorkLog log, BatchLimits limits) {
     this.log = log;
@@ -130,9 +134,16 @@ final class EventCache {
     }
   }
 
-  void beginStep(long now) {
+  void beginScan(long now) {
     nowMs = now;
     stepBytes = 0;
+    reading = scanning;
+  }
+
+  /** A long scan must leave room to read what is leased, so that has a limit of its own. */
+  void beginLeasing() {
+    stepBytes = 0;
+    reading = leasing;
   }
 
   /** Frees the batches that have no room, or all if none was used for a while. */
@@ -149,6 +160,7 @@ final class EventCache {
     usedMs = nowMs;
     Map.Entry<Long, Span> known = spans.floorEntry(offset);
     if (known != null && offset < known.getValue().end) {
+      leasing.problem = reading.equals(leasing) ? "" : leasing.problem;
       return known.getValue().events == null && isStepFull() ? null : known.getValue();
     }
     WorkLog.Batches read = isPaused() || isStepFull() ? null : read(offset);
@@ -170,15 +182,15 @@ final class EventCache {
     WorkLog.Batches read = null;
     try {
       read = log.read(offset);
-      problem = read == null ? problem : "";
+      reading.problem = read == null ? reading.problem : "";
     } catch (FlotillaException e) {
       if (e.reason() == ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE) {
         stepBytes = STEP_BYTES_MAX; // The next step sees the new log start.
         return null;
       }
-      problem = "offset " + offset + " cannot be read: " + e.getMessage();
+      reading.problem = "offset " + offset + " cannot be read: " + e.getMessage();
     }
-    pausedUntilMs = read == null ? nowMs + PAUSE_MS : pausedUntilMs;
+    reading.pausedUntilMs = read == null ? nowMs + PAUSE_MS : reading.pausedUntilMs;
     return read;
   }
 
@@ -209,15 +221,16 @@ final class EventCache {
   }
 
   boolean isPaused() {
-    return nowMs < pausedUntilMs;
+    return nowMs < reading.pausedUntilMs;
   }
 
   void resume() {
-    pausedUntilMs = Long.MIN_VALUE;
+    scanning.pausedUntilMs = Long.MIN_VALUE;
+    leasing.pausedUntilMs = Long.MIN_VALUE;
   }
 
   /** Why the last read has failed; empty if it has not. */
   String problem() {
-    return problem;
+    return leasing.problem.isEmpty() ? scanning.problem : leasing.problem;
   }
 }

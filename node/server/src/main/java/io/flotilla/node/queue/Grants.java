@@ -20,6 +20,8 @@ final class Grants {
   /** The receipt and the position. */
   private static final int JOB_BYTES = 100;
 
+  private static final int SUSPECT_HOLDERS_MAX = 128;
+
   /** The parts of a dispatcher that leasing needs. */
   record Source(
       int partition,
@@ -31,6 +33,13 @@ final class Grants {
     /** Whether a request would get the events that are ready. */
     boolean mayLease() {
       return leases.size() < WorkChanges.LEASES_MAX && !events.isPaused();
+    }
+
+    /**
+     * Each report to the nodes names the workers that have suspects, so their number is limited.
+     */
+    boolean mayLeaseSuspects() {
+      return leases.usedPoints().size() < SUSPECT_HOLDERS_MAX;
     }
   }
 
@@ -48,7 +57,10 @@ final class Grants {
     this.step = step;
     this.worker = Hashes.worker(take.getOwner(), take.getWorker());
     int used = source.leases.usedPoints().getOrDefault(worker, 0);
-    this.freePoints = Math.min(take.getFreePoints(), Suspects.WORKER_POINTS - used);
+    this.freePoints =
+        !source.mayLeaseSuspects()
+            ? 0
+            : Math.min(take.getFreePoints(), Suspects.WORKER_POINTS - used);
     this.freeBytes = take.getBytes();
   }
 
@@ -78,10 +90,8 @@ final class Grants {
         return;
       }
       Attempts attempts = step.attempts(offset);
-      long expectedMs = attempts.getExpectedAppendUnixMs();
-      boolean removed =
-          span.firstFrom(offset) != offset
-              || (expectedMs != 0 && expectedMs != span.appendUnixMs());
+
+      boolean removed = span.firstFrom(offset) != offset;
       Event event = removed ? null : span.event(offset);
       if (removed) {
         step.removed(offset);

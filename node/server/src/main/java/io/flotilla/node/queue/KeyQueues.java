@@ -16,17 +16,19 @@ import java.util.TreeMap;
 /**
  * The open events that scanning has passed, by key. A key's first one is its head, and only heads
  * are leased. An event without a key is always a head. A key with a long backlog overflows: it
- * keeps only its next events, and the offset from which the log is read again for more. A key whose
- * head waits for a retry or an operator keeps none. Confined to the dispatcher.
+ * keeps only its next events, and the offset from which the log is read again for more. When memory
+ * is short, all queues are made shorter. Confined to the dispatcher.
  */
 final class KeyQueues {
   static final long NONE = -1;
 
   /** The most events that wait in memory behind a head. */
-  static final int QUEUED_MAX = 100;
+  private static final int QUEUED_MAX = 100;
 
-  // Estimated heap. A head is also in the sets of ReadyEvents.
-  private static final long HEAD_BYTES = 320;
+  private static final int SHRINK_FACTOR = 4;
+
+  // Estimated heap. A head is also in the sets of ReadyEvents, or has a lease.
+  private static final long HEAD_BYTES = 500;
   private static final long QUEUED_BYTES = 32;
 
   private static final class Key {
@@ -40,9 +42,6 @@ final class KeyQueues {
     /** Its last event that scanning has passed. */
     long last;
 
-    /** Whether its head has failed, and may wait for long. */
-    boolean blocked;
-
     Key(long hash) {
       this.hash = hash;
     }
@@ -50,9 +49,11 @@ final class KeyQueues {
 
   private final Map<Long, Key> keys = new HashMap<>();
   private final NavigableMap<Long, Long> heads = new TreeMap<>(); // offset → key
-  private final Set<Key> overflowed = new LinkedHashSet<>(); // without the blocked ones
+  private final Set<Key> overflowed = new LinkedHashSet<>();
   private final Set<Key> starved = new LinkedHashSet<>(); // overflowed, with nothing queued
   private long queuedEvents;
+  private int queuedMax = QUEUED_MAX;
+  private int keysWhenShrunk;
 
   long bytes() {
     return (heads.size() + starved.size()) * HEAD_BYTES + queuedEvents * QUEUED_BYTES;
@@ -78,9 +79,7 @@ final class KeyQueues {
     }
     Key key = keys.computeIfAbsent(hash, Key::new);
     key.last = offset;
-    if (key.readFrom == NONE && key.blocked) {
-      key.readFrom = offset;
-    } else if (key.readFrom == NONE && key.queued.size() >= QUEUED_MAX) {
+    if (key.readFrom == NONE && key.queued.size() >= queuedMax) {
       key.readFrom = offset;
       overflowed.add(key);
     }
@@ -99,17 +98,26 @@ final class KeyQueues {
     return true;
   }
 
-  /** Frees the memory of the events behind a head. They are read again when it is settled. */
-  void block(long head) {
-    Key key = keys.get(keyOf(head));
-    if (key != null && !key.blocked) {
-      key.blocked = true;
-      key.readFrom = key.queued.isEmpty() ? key.readFrom : key.queued.getFirst();
-      queuedEvents -= key.queued.size();
-      key.queued = new ArrayDeque<>(0);
-      overflowed.remove(key);
-      starved.remove(key);
+  /** Shortens the queues, to make room for more keys. Returns false if they cannot be shorter. */
+  boolean shrink() {
+    if (queuedMax == 1) {
+      return false;
     }
+    queuedMax = Math.max(1, queuedMax / SHRINK_FACTOR);
+    keysWhenShrunk = keys.size();
+    for (Key key : keys.values()) {
+      for (; key.queued.size() > queuedMax; queuedEvents--) {
+        key.readFrom = key.queued.removeLast();
+        overflowed.add(key);
+      }
+      key.queued = new ArrayDeque<>(key.queued);
+    }
+    return true;
+  }
+
+  /** Undoes that when most keys are gone. It must not happen while a range is read again. */
+  void regrow() {
+    queuedMax = keys.size() <= keysWhenShrunk / SHRINK_FACTOR ? QUEUED_MAX : queuedMax;
   }
 
   /** Removes a head that is settled. Returns its key's next head, or {@link #NONE}. */
@@ -125,9 +133,7 @@ final class KeyQueues {
       queuedEvents--;
       heads.put(next, key.hash);
     }
-    key.blocked = false;
     if (key.readFrom != NONE && key.queued.isEmpty()) {
-      overflowed.add(key);
       starved.add(key);
     }
     forgetIfEmpty(key);
@@ -148,12 +154,10 @@ final class KeyQueues {
   /**
    * Passes an open event of a range that is read again. All keys that continue in that range share
    * the read. Returns whether the event has become a head.
-   *
-   * @param queuedMax 1 to {@link #QUEUED_MAX}; the same for the whole range
    */
-  boolean refill(long from, long offset, long hash, int queuedMax) {
+  boolean refill(long from, long offset, long hash) {
     Key key = keys.get(hash);
-    if (key == null || key.blocked || !continues(key, from, offset + 1, queuedMax)) {
+    if (key == null || !continues(key, from, offset + 1)) {
       return false;
     }
     key.readFrom = offset + 1;
@@ -161,10 +165,10 @@ final class KeyQueues {
   }
 
   /** All open events of the range were passed. */
-  void refilled(long from, long end, int queuedMax) {
+  void refilled(long from, long end) {
     for (Iterator<Key> all = overflowed.iterator(); all.hasNext(); ) {
       Key key = all.next();
-      if (continues(key, from, end, queuedMax)) {
+      if (continues(key, from, end)) {
         key.readFrom = end;
       }
       if (key.readFrom > key.last) {
@@ -176,7 +180,7 @@ final class KeyQueues {
     }
   }
 
-  private static boolean continues(Key key, long from, long end, int queuedMax) {
+  private boolean continues(Key key, long from, long end) {
     return key.readFrom >= from && key.readFrom < end && key.queued.size() < queuedMax;
   }
 }

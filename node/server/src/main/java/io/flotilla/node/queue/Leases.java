@@ -87,11 +87,16 @@ final class Leases {
     }
   }
 
-  /** Whether an answer must wait for the next step, because this one has changed its event. */
+  /**
+   * Whether an answer must wait for the next step. Nacks with long reasons could fill many
+   * commands, so they leave room for the rest. The extension of a running lease needs none.
+   */
   boolean mustWait(long offset, AnswerKind kind, WorkStep step) {
-    return step.hasChanged(offset)
-        && (kind == AnswerKind.ANSWER_KIND_ACK
-            || (kind != AnswerKind.ANSWER_KIND_EXTEND && has(offset)));
+    if (kind == AnswerKind.ANSWER_KIND_EXTEND) {
+      return step.isFull() && !has(offset);
+    }
+    boolean full = kind == AnswerKind.ANSWER_KIND_NACK ? step.isHalfFull() : step.isFull();
+    return full || (step.hasChanged(offset) && (kind == AnswerKind.ANSWER_KIND_ACK || has(offset)));
   }
 
   /** Whether the event was opened again since. A repeated ack would then lose it. */
@@ -195,7 +200,7 @@ final class Leases {
     }
   }
 
-  /** Ends the leases whose time is over. */
+  /** Ends the leases whose time is over. No answer may be waiting. */
   void expire(WorkStep step) {
     if (clockMs < checkMs) {
       return;

@@ -52,9 +52,7 @@ final class ReadyEvents {
     }
     Attempts attempts = step.attempts(offset);
     var unused = attempts.getParked() ? unparked.remove(offset) : unparked.add(offset);
-    if (attempts.getParked() || attempts.getDueUnixMs() > step.unixMs) {
-      keys.block(offset);
-    }
+
     if (attempts.getDueUnixMs() > step.unixMs) {
       backoffs.add(new Due(attempts.getDueUnixMs(), offset));
     } else if (attempts.getDeadLetter()) {

@@ -28,13 +28,25 @@ public final class ReadyPartitions {
   /** A partition whose response is this late gets no further calls. */
   private static final long OVERDUE_MS = 2_000;
 
+  /** A node that has been silent for that long gets only one call in this time. */
+  private static final long PROBE_MS = 1_000;
+
+  /** The most calls that wait for one partition. */
+  private static final int SENT_MAX = 64;
+
   private static final int BYTES_MIN = 16 << 10;
   private static final int BYTES_MAX = 512 << 10;
-  private static final int DEAD_LETTERS_MAX = 16;
+  private static final int DEAD_LETTERS_MAX = 100;
 
   private record Sent(TakeJobsRequest request, long ms) {}
 
+  private static final class Leader {
+    long owesSinceMs = Long.MAX_VALUE; // of the first request after its last response
+    long askedMs;
+  }
+
   private static final class Source {
+    Leader leader = new Leader();
     final long id;
     final List<Sent> sent = new ArrayList<>(0); // oldest first
     ReadyJobs reported = ReadyJobs.getDefaultInstance();
@@ -61,18 +73,24 @@ public final class ReadyPartitions {
     }
 
     boolean mayBeAsked(long nowMs) {
-      return nowMs >= pausedUntilMs && (sent.isEmpty() || nowMs - sent.get(0).ms < OVERDUE_MS);
+      return nowMs >= pausedUntilMs
+          && sent.size() < SENT_MAX
+          && (leader.owesSinceMs > nowMs - OVERDUE_MS || nowMs - leader.askedMs >= PROBE_MS)
+          && (sent.isEmpty() || nowMs - sent.get(0).ms < OVERDUE_MS);
     }
   }
 
   private final Map<Long, Source> sources = new HashMap<>();
   private final Set<Source> rotation = new LinkedHashSet<>(); // those with anything ready
   private final Set<String> askingForSuspects = new HashSet<>(); // workers
+  private final Map<Integer, Leader> leaders = new HashMap<>();
+  private int lastJobBytes; // of any partition
 
   /** Takes a leader's report. */
-  public void report(long partitionId, ReadyJobs jobs) {
+  public void report(long partitionId, int nodeId, ReadyJobs jobs) {
     Source source = sources.computeIfAbsent(partitionId, Source::new);
     source.reported = jobs;
+    source.leader = leaders.computeIfAbsent(nodeId, any -> new Leader());
     source.pausedUntilMs = Long.MIN_VALUE;
     boolean any = jobs.getJobs() > 0 || jobs.getSuspectPoints() > 0 || jobs.getDeadLetters();
     var unused = any ? rotation.add(source) : rotation.remove(source);
@@ -138,10 +156,13 @@ public final class ReadyPartitions {
     if (request.getFreePoints() > 0) {
       askingForSuspects.add(request.getWorker());
     }
-    int one = source.jobBytes + source.jobBytes / 8;
+    int expected = source.jobBytes > 0 ? source.jobBytes : Math.min(lastJobBytes, 4 * BYTES_MAX);
+    int one = expected + expected / 8;
     int all = (int) Math.min(BYTES_MAX, (long) one * request.getCount());
     TakeJobsRequest built =
         request.setPartitionId(source.id).setBytes(Ints.max(BYTES_MIN, one, all)).build();
+    source.leader.askedMs = nowMs;
+    source.leader.owesSinceMs = Math.min(source.leader.owesSinceMs, nowMs);
     source.sent.add(new Sent(built, nowMs));
     rotation.remove(source);
     rotation.add(source);
@@ -158,11 +179,13 @@ public final class ReadyPartitions {
       return;
     }
     source.sent.removeIf(one -> one.request.getId() == request.getId());
+    source.leader.owesSinceMs = response == null ? source.leader.owesSinceMs : Long.MAX_VALUE;
     if (response == null || response.getLargestBytes() == 0) {
       source.pausedUntilMs = nowMs + PAUSE_MS;
       return;
     }
     source.jobBytes = response.getLargestBytes();
+    lastJobBytes = source.jobBytes;
     if (request.getFreePoints() > 0
         && response.getReady().getVersion() >= source.taken.getVersion()) {
       source.taken = response.getReady();

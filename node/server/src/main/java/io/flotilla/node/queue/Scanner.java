@@ -37,6 +37,7 @@ final class Scanner {
   private final List<OffsetRange.Builder> found = new ArrayList<>();
   private int unstored;
   private int visited; // in this step
+  private boolean refillsOn;
   private long cursor;
   private String limit = "";
 
@@ -68,7 +69,11 @@ final class Scanner {
   void scan(int wanted, long end, WorkStep step) {
     visited = 0;
     cursor = Math.max(cursor, Math.max(step.row.getOffset(), step.logStart));
+    keys.regrow();
     refill(step);
+    refillsOn = visited >= UNSTORED_MAX || events.isStepFull();
+    visited = 0; // Keys that are read again must not keep new ones waiting.
+    events.beginScan(step.nowMs);
     limit = "";
     cursor =
         walk(
@@ -92,10 +97,19 @@ final class Scanner {
       limit = "the limit of " + OPEN_MAX + " open events that wait for their keys is reached";
     } else if (isNew && step.work.getFailingEvents() >= FAILING_MAX) {
       limit = "the limit of " + FAILING_MAX + " failing events is reached";
-    } else if (!log.hasCapacityForKeys(keys.bytes())) {
+    } else if (!hasMemory()) {
       limit = "the leader has no more memory for keys that wait: it needs a larger heap";
     }
     return limit.isEmpty() && unstored < UNSTORED_MAX;
+  }
+
+  private boolean hasMemory() {
+    while (!log.hasCapacityForKeys(keys.bytes())) {
+      if (!keys.shrink()) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private void found(long offset) {
@@ -113,7 +127,7 @@ final class Scanner {
     long end = Math.min(cursor, Math.max(step.work.getScannedOffset(), step.logStart));
     for (long next = keys.refillFrom(); next != KeyQueues.NONE; next = keys.refillFrom()) {
       long from = next;
-      int queuedMax = log.hasCapacityForKeys(keys.bytes()) ? KeyQueues.QUEUED_MAX : 1;
+      var unused = hasMemory();
       int visitedMax = visited + REFILL_EVENTS;
       long reached =
           walk(
@@ -122,11 +136,11 @@ final class Scanner {
               offset -> visited < visitedMax,
               step,
               (offset, key) -> {
-                if (!keys.isHead(offset) && keys.refill(from, offset, key, queuedMax)) {
+                if (!keys.isHead(offset) && keys.refill(from, offset, key)) {
                   ready.add(offset, step);
                 }
               });
-      keys.refilled(from, reached, queuedMax);
+      keys.refilled(from, reached);
       if (reached <= from) {
         return;
       }
@@ -157,7 +171,7 @@ final class Scanner {
 
   /** Whether the next step should follow at once, to read more. */
   boolean isStepFull() {
-    return visited >= UNSTORED_MAX || events.isStepFull();
+    return refillsOn || visited >= UNSTORED_MAX || events.isStepFull();
   }
 
   /** Settles failing events that compaction has removed. Otherwise their keys would still wait. */

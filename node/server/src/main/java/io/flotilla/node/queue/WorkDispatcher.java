@@ -24,6 +24,7 @@ import io.flotilla.proto.types.v1.Failure;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +46,7 @@ public final class WorkDispatcher {
   private static final long PROGRESS_MS = 1_000;
 
   /** Of a longer time between two steps, the rest does not count for the leases. */
-  private static final long STEP_GAP_MS_MAX = 2_000;
+  public static final long STEP_GAP_MS_MAX = 2_000;
 
   /** Takes the result of a request, like a future. */
   public interface Response<T> {
@@ -123,13 +124,17 @@ public final class WorkDispatcher {
 
   /** Queues a request for the next step. It is dropped if its response is done before that. */
   public void take(TakeJobsRequest request, Response<TakeJobsResponse> response) {
-    takes.removeIf(one -> one.response.isDone());
+    while (!takes.isEmpty() && takes.element().response.isDone()) {
+      takes.remove();
+    }
     takes.add(new Take(request, response));
   }
 
   /** Like {@link #take}. */
   public void answer(AnswerJobsRequest request, Response<AnswerJobsResponse> response) {
-    answers.removeIf(one -> one.response.isDone());
+    while (!answers.isEmpty() && answers.element().response.isDone()) {
+      answers.remove();
+    }
     answers.add(new Answers(request, AnswerJobsResponse.newBuilder(), response));
   }
 
@@ -149,16 +154,17 @@ public final class WorkDispatcher {
    * @throws FlotillaException if the stored state has changed; the dispatcher must be discarded
    */
   public @Nullable WorkCommand step(long nowMs, long unixMs, long lagMs, boolean serving) {
-    PartitionState state = log.state();
-    WorkStep step =
-        new WorkStep(nowMs, unixMs, lagMs, state.getLogStartOffset(), currentRow(), log.rows());
-    events.beginStep(nowMs);
-    if (row == null) {
-      load(step);
-    } else if (serving) {
+    if (row != null && serving) {
       leases.advance(Math.min(nowMs - steppedMs, STEP_GAP_MS_MAX));
     }
     steppedMs = nowMs;
+    PartitionState state = log.state();
+    WorkStep step =
+        new WorkStep(nowMs, unixMs, lagMs, state.getLogStartOffset(), currentRow(), log.rows());
+    events.beginScan(nowMs);
+    if (row == null) {
+      load(step);
+    }
     for (long head : keys.headsBelow(step.logStart)) {
       if (!leases.has(head)) {
         ready.settled(head, step);
@@ -169,11 +175,11 @@ public final class WorkDispatcher {
     scanner.scan(hasCallers() ? wantedEvents() : 0, seenEnd, step);
     scanner.checkFailing(state.getCompaction().getRemovedEvents(), step);
     boolean scansOn = scanner.isStepFull();
-    events.beginStep(nowMs); // A long scan must leave room to read what is leased.
+    events.beginLeasing();
     var source =
         new Grants.Source(partition.partition(), events, keys, ready, leases, signer(step));
     applyAnswers(source.signer(), step);
-    if (answers.isEmpty()) { // Otherwise an extension may be waiting.
+    if (answers.isEmpty()) {
       leases.expire(step);
     }
     serveTakes(source, step);
@@ -227,9 +233,12 @@ public final class WorkDispatcher {
   }
 
   private void applyAnswers(Receipt.Signer signer, WorkStep step) {
-    while (!answers.isEmpty() && !step.isFull() && apply(answers.element(), signer, step)) {
-      Answers done = answers.remove();
-      respond(done.response, done.results.build(), step);
+    for (Iterator<Answers> all = answers.iterator(); all.hasNext(); ) {
+      Answers next = all.next();
+      if (apply(next, signer, step)) {
+        all.remove();
+        respond(next.response, next.results.build(), step);
+      }
     }
   }
 
@@ -241,7 +250,7 @@ public final class WorkDispatcher {
       Receipt receipt = signer.verify(request.getOwner(), answer.getReceipt());
       if (receipt == null || Leases.isOutdated(receipt, step)) {
         next.results.addResults(ErrorReason.ERROR_REASON_RECEIPT_INVALID);
-      } else if (step.isFull() || leases.mustWait(receipt.offset(), answer.getKind(), step)) {
+      } else if (leases.mustWait(receipt.offset(), answer.getKind(), step)) {
         return false;
       } else {
         next.results.addResults(
@@ -251,6 +260,9 @@ public final class WorkDispatcher {
       }
     }
     if (request.getAbandonedTake() != 0) {
+      if (step.isFull()) {
+        return false;
+      }
       leases.abandon(request.getAbandonedTake(), step);
       takes.stream()
           .filter(one -> one.request.getId() == request.getAbandonedTake())
@@ -290,7 +302,7 @@ public final class WorkDispatcher {
             .putAllUsedPoints(leases.usedPoints());
     if (source.mayLease()) {
       jobs.setJobs(Math.min(ready.plain.size(), ReadyPartitions.PLENTY))
-          .setSuspectPoints(ready.fewestPoints())
+          .setSuspectPoints(source.mayLeaseSuspects() ? ready.fewestPoints() : 0)
           .setDeadLetters(!ready.deadLetters.isEmpty());
     }
     return jobs.build();
@@ -331,10 +343,17 @@ public final class WorkDispatcher {
   private WorkProgress progress(WorkStep step) {
     long refill = keys.refillFrom();
     long waiting = Math.min(ready.firstUnparked(), scanner.cursor());
-    boolean unread =
-        refill != KeyQueues.NONE || step.nextOpen(scanner.cursor()) < step.work.getScannedOffset();
+    // A new dispatcher does not know the keys of stored events yet. Most may be ready.
+    long unread =
+        Math.min(
+            step.work.getScannedOffset() - step.nextOpen(scanner.cursor()),
+            step.work.getOpenEvents() - leases.size() - ready.count());
+    long mayBeReady =
+        Math.max(
+            scanner.limit().isEmpty() ? unread : Math.min(1, unread),
+            refill == KeyQueues.NONE ? 0 : 1);
     return WorkProgress.newBuilder()
-        .setReadyEvents(Math.max(ready.count(), unread ? 1 : 0))
+        .setReadyEvents((int) (ready.count() + mayBeReady))
         .setNextDueUnixMs(ready.nextDueUnixMs() == Long.MAX_VALUE ? 0 : ready.nextDueUnixMs())
         .setWaitingOffset(refill == KeyQueues.NONE ? waiting : Math.min(waiting, refill))
         .setObstacle(events.problem().isEmpty() ? scanner.limit() : events.problem())

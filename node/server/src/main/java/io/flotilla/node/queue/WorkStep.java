@@ -138,6 +138,10 @@ final class WorkStep {
     return bytes > 0 || mustPropose;
   }
 
+  boolean isHalfFull() {
+    return bytes >= COMMAND_BYTES_MAX / 2;
+  }
+
   /** Whether further changes must wait for the next step. */
   boolean isFull() {
     return bytes >= COMMAND_BYTES_MAX;

@@ -91,7 +91,7 @@ final class GroupJobsCommand extends WatchableAction<List<GroupJobsCommand.Row>>
             .text("TOPIC", Row::topic)
             .number("EVENT", row -> row.partition() + "@" + row.offset())
             .text("KEY", Row::key)
-            .number("ATTEMPTS", Row::attempts)
+            .number("ATTEMPTS", row -> row.attempts() + (row.state().equals("running") ? 1 : 0))
             .text("NEXT TRY", GroupJobsCommand::next)
             .text("WORKER", Row::worker)
             .text("REASON", GroupJobsCommand::reason);

@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
       "flotilla group redrive mailer --from failed-mails -o json"
     },
     notes = {
-      "Opens the original events again, so no other group gets them. Exit code 1: some are gone.",
+      "Opens the original events again, so no other group gets them. Exit code 1: not all were.",
       "The work group GROUP-redrive remembers which dead letters were sent back."
     },
     seeAlso = {"flotilla group jobs", "flotilla group retry"})
@@ -51,6 +51,6 @@ final class GroupRedriveCommand extends ClusterAction<Redriven> {
   protected ExitCode run(FlotillaClient client, Printer printer) {
     Redriven done = client.admin().workGroups().redrive(name, topic);
     printer.one(done, WorkText.redriven(name, done));
-    return done.removed() == 0 ? ExitCode.DONE : ExitCode.NO;
+    return done.removed() + done.left() == 0 ? ExitCode.DONE : ExitCode.NO;
   }
 }

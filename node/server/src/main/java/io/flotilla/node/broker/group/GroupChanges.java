@@ -87,28 +87,45 @@ record GroupChanges(
                 group -> GroupDescriber.state(group).getPaused() ? group : requireNone(group));
     return committedOffsets
         .read(empty, ids, context)
-        .thenCombine(
-            empty.handle((group, missing) -> group != null && group.getMemberCount() > 0),
-            (from, hasWorkers) -> hasWorkers ? requireNoLeases(from) : from)
+        .thenApply(
+            from -> {
+              requireNoLeases(
+                  from.values().stream()
+                      .mapToInt(one -> GroupLag.state(one).getWork().getLeasedEvents()));
+              return from;
+            })
         .thenCombine(
             new StartPositions(router).exact(topic, partitions, request.getTo(), context),
             (from, to) -> new Plan(request, topic, ids, to, from))
         .thenCompose(plan -> execute(plan, context));
   }
 
-  private static Map<PartitionId, OffsetSnapshot> requireNoLeases(
-      Map<PartitionId, OffsetSnapshot> offsets) {
-    int running =
-        offsets.values().stream()
-            .mapToInt(one -> GroupLag.state(one).getWork().getLeasedEvents())
-            .sum();
+  /** A worker with a long job need not be listed, but it will call again. */
+  private static void requireNoLeases(IntStream ofPartitions) {
+    int running = ofPartitions.sum();
     if (running > 0) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_GROUP_NOT_EMPTY,
-          "the work group is paused, but its workers still run "
-              + DisplayFormat.count(running, "job"));
+          "the group's workers still run "
+              + DisplayFormat.count(running, "job")
+              + ": wait for their leases, or end them with flotilla group retry --end-lease");
     }
-    return offsets;
+  }
+
+  private CompletableFuture<Void> requireUnused(String group, RequestContext context) {
+    return calls
+        .read(group, true, context)
+        .thenCompose(
+            snapshot ->
+                !GroupDescriber.state(requireNone(snapshot)).hasWork()
+                    ? CompletableFuture.completedFuture(null)
+                    : describer
+                        .describe(group, context)
+                        .thenAccept(
+                            found ->
+                                requireNoLeases(
+                                    found.getPartitionsList().stream()
+                                        .mapToInt(one -> one.getWork().getLeasedEvents()))));
   }
 
   private record Plan(
@@ -217,7 +234,7 @@ record GroupChanges(
 
   private CompletableFuture<?> deleteGroup(DeleteGroupRequest request, RequestContext context) {
     String group = request.getGroup();
-    var empty = calls.read(group, true, context).thenApply(GroupChanges::requireNone);
+    var empty = requireUnused(group, context);
     ConsumerGroupCommand command =
         ConsumerGroupCommand.newBuilder()
             .setGroup(group)

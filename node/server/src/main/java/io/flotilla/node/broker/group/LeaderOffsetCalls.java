@@ -37,6 +37,11 @@ public record LeaderOffsetCalls(Router router, Time time) {
   public static CompletableFuture<AppendOutcome> propose(
       Partition partition, Proposal proposal, RequestContext context) {
     OffsetCommand command = proposal.getCommand().getCommittedOffset();
+    if (command.getResolve().getReopenAppendUnixMsCount() > 0) {
+      var offsets = partition.committedOffsets();
+      return context.compose(
+          partition.end(), end -> offsets.propose(offsets.withKnownOrigins(command)));
+    }
     if (!proposal.hasInitial() || !command.hasClaim()) {
       return partition.committedOffsets().propose(command);
     }

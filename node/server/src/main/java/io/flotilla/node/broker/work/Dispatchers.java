@@ -4,6 +4,7 @@ import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.Maps;
 import io.flotilla.node.broker.request.CallAccount;
+import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.stream.AdmittedStream;
 import io.flotilla.node.broker.stream.RequestStream;
@@ -13,10 +14,13 @@ import io.flotilla.node.core.work.WorkChanges;
 import io.flotilla.node.metrics.JobMeters;
 import io.flotilla.node.model.Owners;
 import io.flotilla.node.partition.Partition;
+import io.flotilla.node.queue.WorkDispatcher;
 import io.flotilla.proto.internal.v1.AnswerJobsRequest;
 import io.flotilla.proto.internal.v1.AnswerJobsResponse;
 import io.flotilla.proto.internal.v1.ReadJobsRequest;
 import io.flotilla.proto.internal.v1.ReadJobsResponse;
+import io.flotilla.proto.internal.v1.SettleJobsRequest;
+import io.flotilla.proto.internal.v1.SettleJobsResponse;
 import io.flotilla.proto.internal.v1.TakeJobsRequest;
 import io.flotilla.proto.internal.v1.TakeJobsResponse;
 import io.flotilla.proto.internal.v1.WatchJobsRequest;
@@ -45,7 +49,7 @@ public final class Dispatchers {
   private static final int KEPT_LEASES_MAX = 20_000;
 
   /**
-   * Up to this much of a lease's time does not run without a dispatcher: the node may have hung.
+   * The node may have hung without a dispatcher, so workers get this long to extend their leases.
    */
   private static final long KEPT_MS = 3_000;
 
@@ -103,7 +107,19 @@ public final class Dispatchers {
   }
 
   /** Ends or extends leases. */
-  public CompletableFuture<AnswerJobsResponse> answer(
+  public CompletableFuture<SettleJobsResponse> settle(
+      SettleJobsRequest request, RequestContext context) {
+    return PeerCalls.all(
+            request.getPartitionsList().stream()
+                .map(
+                    one ->
+                        CompletableFuture.completedFuture(one)
+                            .thenCompose(part -> answer(part, context)))
+                .toList())
+        .thenApply(all -> SettleJobsResponse.newBuilder().addAllPartitions(all).build());
+  }
+
+  private CompletableFuture<AnswerJobsResponse> answer(
       AnswerJobsRequest request, RequestContext context) {
     Partition partition = node.router().led(request.getPartitionId());
     if (running.containsKey(new Key(partition, request.getGroup()))) {
@@ -168,8 +184,10 @@ public final class Dispatchers {
       return Map.of();
     }
     long passedMs = WorkContext.nowMs() - kept.endedMs;
+    long surelyMs = Math.min(passedMs, WorkDispatcher.STEP_GAP_MS_MAX);
     return Map.copyOf(
-        Maps.transformValues(kept.leftMs, ms -> Math.max(ms - passedMs, Math.min(ms, KEPT_MS))));
+        Maps.transformValues(
+            kept.leftMs, ms -> Math.max(ms - passedMs, Math.min(ms - surelyMs, KEPT_MS))));
   }
 
   /** Ends the leases and settles the removed events of a group that may have no worker. */

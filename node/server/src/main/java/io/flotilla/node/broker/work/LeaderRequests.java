@@ -11,9 +11,12 @@ import io.flotilla.node.router.LeaderCall;
 import io.flotilla.proto.internal.v1.AnswerJobsRequest;
 import io.flotilla.proto.internal.v1.AnswerJobsResponse;
 import io.flotilla.proto.internal.v1.LeaseServiceGrpc;
+import io.flotilla.proto.internal.v1.SettleJobsRequest;
+import io.flotilla.proto.internal.v1.SettleJobsResponse;
 import io.flotilla.proto.internal.v1.TakeJobsRequest;
 import io.flotilla.proto.internal.v1.TakeJobsResponse;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Function;
@@ -82,13 +85,22 @@ record LeaderRequests(WorkContext node, Dispatchers dispatchers) {
   /** Retries until the deadline. */
   CompletableFuture<AnswerJobsResponse> answer(AnswerJobsRequest request, RequestContext context) {
     return new Retrying(context, true)
-        .run(
-            () ->
+        .run(() -> answerOnce(List.of(request), context))
+        .thenApply(all -> all.getPartitions(0));
+  }
+
+  /** Makes one attempt, for partitions that have the same leader. */
+  CompletableFuture<SettleJobsResponse> answerOnce(
+      List<AnswerJobsRequest> partitions, RequestContext context) {
+    var request = SettleJobsRequest.newBuilder().addAllPartitions(partitions).build();
+    return CompletableFuture.completedFuture(partitions.get(0).getPartitionId())
+        .thenCompose(
+            first ->
                 send(
-                    request.getPartitionId(),
+                    first,
                     context,
-                    () -> dispatchers.answer(request, context),
-                    stub -> stub.answerJobs(request)));
+                    () -> dispatchers.settle(request, context),
+                    stub -> stub.settleJobs(request)));
   }
 
   private <T> CompletableFuture<T> send(

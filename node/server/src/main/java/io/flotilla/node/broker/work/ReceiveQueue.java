@@ -19,6 +19,7 @@ import io.flotilla.proto.internal.v1.ReportWorkersRequest;
 import io.flotilla.proto.internal.v1.TakeJobsRequest;
 import io.flotilla.proto.internal.v1.TakeJobsResponse;
 import io.flotilla.proto.internal.v1.WatchJobsRequest;
+import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.types.v1.Operation;
@@ -26,6 +27,7 @@ import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.retry.ErrorClass;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -48,8 +50,8 @@ final class ReceiveQueue {
   /** Without the coordinator's response in this time, the group counts as unchanged. */
   private static final long COORDINATOR_MS_MAX = 1_000;
 
-  /** The most calls that wait for a leader's response. */
-  private static final int TAKING_MAX = 128;
+  /** Workers differ only in their suspects. So a pass ends when nothing was found for this many. */
+  private static final int UNSERVED_MAX = 16;
 
   // Estimated heap.
   private static final long QUEUE_BYTES = 16 << 10;
@@ -66,7 +68,7 @@ final class ReceiveQueue {
 
   final LeaderRequests leaders;
   final Executor serial;
-  final LeaderWatch watch;
+  final JobWatch watch;
   final WorkerReports reports;
   private final ReportWorkersRequest subject;
   private final Account account;
@@ -77,6 +79,7 @@ final class ReceiveQueue {
   private Position start = Position.getDefaultInstance(); // likewise
   private @Nullable ConsumerGroupState group;
   private MetadataImage image = MetadataImage.EMPTY; // from which the partitions were chosen
+  private List<AccessState> rights = List.of(); // likewise
   private int partitions;
   private boolean lacksTopic; // The coordinator and this node know different topics.
   private long calledMs = WorkContext.nowMs();
@@ -93,7 +96,7 @@ final class ReceiveQueue {
     this.account = leaders.node().account(first.user(), () -> close(CallAccount.full()));
     this.heap = account.hold(Pool.HEAP);
     this.serial = new SerialExecutor(account, this::end, () -> {});
-    this.watch = new LeaderWatch(leaders, caller, serial, this::serveSoon);
+    this.watch = new JobWatch(leaders, caller, serial, this::serveSoon);
     this.reports = new WorkerReports(leaders.node(), subject, serial, this::reported);
     CallThreads.after(CHECK_MS, serial, this::check);
   }
@@ -180,6 +183,7 @@ final class ReceiveQueue {
 
   private void choosePartitions(ConsumerGroupState state) {
     image = leaders.node().router().image();
+    rights = caller.rights();
     var request =
         WatchJobsRequest.newBuilder()
             .setGroup(subject.getGroup())
@@ -208,6 +212,7 @@ final class ReceiveQueue {
             .anyMatch(name -> image.topic(name) != null && !names.contains(name));
     partitions = wanted.size();
     charge();
+    Collections.shuffle(wanted); // A worker that seldom calls must not always get the same one.
     watch.retain(wanted);
   }
 
@@ -228,7 +233,10 @@ final class ReceiveQueue {
       return;
     }
     CallThreads.after(CHECK_MS, serial, this::check);
-    if (group != null && (lacksTopic || !leaders.node().router().image().sharesTopics(image))) {
+    if (group != null
+        && (lacksTopic
+            || !caller.rights().equals(rights)
+            || !leaders.node().router().image().sharesTopics(image))) {
       choosePartitions(group);
       var unused = reports.hurry();
     }
@@ -259,15 +267,21 @@ final class ReceiveQueue {
     if (waiting.stream().anyMatch(call -> knowsGroup(call, nowMs))) {
       watch.connect(nowMs);
     }
-    int taking = calls.size() - waiting.size();
+    Set<String> unserved = new HashSet<>();
     for (ReceiveCall call : waiting) {
-      if (taking < TAKING_MAX && knowsGroup(call, nowMs) && take(call, nowMs)) {
-        taking++;
-      } else {
+      boolean tries =
+          unserved.size() < UNSERVED_MAX
+              && !unserved.contains(call.worker)
+              && knowsGroup(call, nowMs)
+              && call.mayTake(nowMs);
+      if (tries && !take(call, nowMs)) {
+        unserved.add(call.worker);
+      }
+      if (!call.isTaking()) {
         endIfDue(call, nowMs);
       }
     }
-    if (taking < calls.size() && !retryDue && !(watch.isComplete() && watch.ready.isEmpty())) {
+    if (!calls.isEmpty() && !retryDue && !(watch.isComplete() && watch.ready.isEmpty())) {
       retryDue = true;
       CallThreads.after(
           ReadyPartitions.PAUSE_MS,
@@ -284,7 +298,7 @@ final class ReceiveQueue {
   }
 
   private boolean take(ReceiveCall call, long nowMs) {
-    if (group == null || group.getPaused() || watch.ready.isEmpty() || !call.mayTake(nowMs)) {
+    if (group == null || group.getPaused() || watch.ready.isEmpty()) {
       return false;
     }
     TakeJobsRequest.Builder wanted = call.wanted().setGeneration(group.getGeneration());

@@ -1,5 +1,6 @@
 package io.flotilla.node.broker.work;
 
+import com.google.common.collect.Streams;
 import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.Retrying;
@@ -11,12 +12,14 @@ import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.Answer;
 import io.flotilla.proto.internal.v1.AnswerJobsRequest;
 import io.flotilla.proto.internal.v1.AnswerJobsResponse;
+import io.flotilla.proto.internal.v1.SettleJobsResponse;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Failure;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.v1.SettleRequest;
 import io.flotilla.proto.v1.SettleResponse;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -77,18 +80,12 @@ final class SettleCall {
     Router router = leaders.node().router();
     // Another node may have delivered a job of a partition that this one does not know yet.
     boolean known = byPartition.keySet().stream().allMatch(id -> topic(id) != null);
-    CompletableFuture<Void> current =
+    CompletableFuture<?> current =
         known
             ? CompletableFuture.completedFuture(null)
-            : context.compute(new Retrying(context, true).catchUp(router::catchUp), done -> done);
+            : context.compute(new Retrying(context, true).catchUp(router::catchUp), done -> true);
     return current
-        .thenCompose(
-            done ->
-                context.toPartitions(
-                    byPartition.size(),
-                    () ->
-                        PeerCalls.all(
-                            byPartition.values().stream().map(one -> send(one.build())).toList())))
+        .thenCompose(done -> context.toPartitions(byPartition.size(), this::sendAll))
         .thenApply(done -> SettleResponse.newBuilder().putAllRefused(refused).build());
   }
 
@@ -100,13 +97,38 @@ final class SettleCall {
         : null;
   }
 
-  private CompletableFuture<Void> send(AnswerJobsRequest request) {
-    TopicInfo topic = topic(request.getPartitionId());
-    if (topic == null
-        || !context.caller().may(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic.name())) {
-      note(request, Dispatchers.allInvalid(request)); // A forged receipt must not reveal a name.
-      return CompletableFuture.completedFuture(null);
-    }
+  /** Each leader gets one request. If that fails or is slow, its partitions are retried alone. */
+  private CompletableFuture<List<Void>> sendAll() {
+    Map<Integer, List<AnswerJobsRequest>> byLeader = new HashMap<>();
+    byPartition.forEach(
+        (id, request) -> {
+          TopicInfo topic = topic(id);
+          if (topic != null
+              && context
+                  .caller()
+                  .may(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic.name())) {
+            byLeader
+                .computeIfAbsent(leaders.leaderOf(id), any -> new ArrayList<>())
+                .add(request.build());
+          } else { // A forged receipt must not reveal a name.
+            note(request.build(), Dispatchers.allInvalid(request.build()));
+          }
+        });
+    return PeerCalls.all(byLeader.values().stream().map(this::send).toList());
+  }
+
+  private CompletableFuture<Void> send(List<AnswerJobsRequest> requests) {
+    return leaders
+        .answerOnce(
+            requests, requests.size() == 1 ? context : context.asking(context.left().dividedBy(2)))
+        .thenApply(SettleJobsResponse::getPartitionsList)
+        .exceptionallyComposeAsync(
+            fault -> PeerCalls.all(requests.stream().map(this::retry).toList()), context.account())
+        .thenAccept(
+            responses -> Streams.forEachPair(requests.stream(), responses.stream(), this::note));
+  }
+
+  private CompletableFuture<AnswerJobsResponse> retry(AnswerJobsRequest request) {
     return leaders
         .answer(request, context)
         .exceptionally(
@@ -116,8 +138,7 @@ final class SettleCall {
                 throw why;
               }
               return Dispatchers.allInvalid(request);
-            })
-        .thenAccept(response -> note(request, response));
+            });
   }
 
   private void note(AnswerJobsRequest request, AnswerJobsResponse response) {

@@ -23,9 +23,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's side of a {@link LeaderWatch}. It claims each partition for the work group if
- * needed, and then passes the dispatcher's reports on. Only the newest one of each partition is
- * buffered. Runs entirely on its serial executor.
+ * The leader's side of a {@link JobWatch}. It claims each partition for the work group if needed,
+ * and then passes the dispatcher's reports on. Only the newest one of each partition is buffered.
+ * Runs entirely on its serial executor.
  */
 final class WatchCall extends StreamCall<WatchJobsResponse>
     implements RequestStream<WatchJobsRequest> {

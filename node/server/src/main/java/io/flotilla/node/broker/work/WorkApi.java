@@ -110,10 +110,13 @@ public final class WorkApi {
       return settled.thenCombine(
           stop(request.getGroup(), worker, context), (response, stopped) -> response);
     }
-    if (request.getExtendCount() > 0) {
-      queue(subject(request.getGroup(), context), context).keepListed(worker, context);
-    }
-    return settled;
+    return settled.thenApply(
+        response -> {
+          if (!response.getRefusedMap().keySet().containsAll(request.getExtendList())) {
+            queue(subject(request.getGroup(), context), context).keepListed(worker, context);
+          }
+          return response;
+        });
   }
 
   private CompletableFuture<?> stop(String group, String worker, RequestContext context) {

@@ -25,7 +25,7 @@ final class WorkerReports {
   private static final long EVERY_MS = 2_000;
   private static final Duration REPORT_MAX = Duration.ofSeconds(10);
 
-  /** Further workers are served, but not listed. */
+  /** Further workers are served, but need not be listed. */
   private static final int WORKERS_MAX = 1_000;
 
   private final WorkContext node;
@@ -59,13 +59,14 @@ final class WorkerReports {
 
   /** Notes a worker for the next report. Returns whether it is new here. */
   boolean called(String worker, String host, int listedMs) {
-    if (calledMs.size() >= WORKERS_MAX && !calledMs.containsKey(worker)) {
-      return false;
+    boolean fits = calledMs.size() < WORKERS_MAX || calledMs.containsKey(worker);
+    if (fits || unreported.isEmpty()) { // Reports must go on, whoever calls.
+      unreported.merge(
+          worker,
+          ReportedWorker.newBuilder().setName(worker).setHost(host).setListedMs(listedMs).build(),
+          (old, next) -> old.getListedMs() > next.getListedMs() ? old : next);
     }
-    unreported.put(
-        worker,
-        ReportedWorker.newBuilder().setName(worker).setHost(host).setListedMs(listedMs).build());
-    return calledMs.put(worker, WorkContext.nowMs()) == null;
+    return fits && calledMs.put(worker, WorkContext.nowMs()) == null;
   }
 
   /** Forgets a worker. Completes when no report that lists it is on its way. */

@@ -152,7 +152,9 @@ final class WorkCoordinator {
     }
     MemberState row = member.setHost(worker.getHost()).build();
     long size = WORKER_BYTES + row.getSerializedSize() + TOPIC_BYTES * row.getTopicsCount();
-    long untilMs = shard.nowMs() + worker.getListedMs();
+    long untilMs =
+        Math.max(
+            shard.nowMs() + worker.getListedMs(), before == null ? Long.MIN_VALUE : before.untilMs);
     if (worker.getListedMs() > 0 && bytes.tryAcquire(Owners.name(key.owner), size)) {
       group.put(key, new Listed(row, request.getNodeId(), untilMs, size));
     } else if (worker.getListedMs() > 0 && group.isEmpty()) {

@@ -324,9 +324,7 @@ public final class WorkChanges {
           offset,
           Attempts.newBuilder()
               .setDeliveries(failed.getDeliveries() + (lease == null ? 0 : 1))
-              .setExpiries(failed.getExpiries())
               .setReopenedVersion(failed.getReopenedVersion())
-              .setExpectedAppendUnixMs(failed.getExpectedAppendUnixMs())
               .setReason(lease == null ? failed.getReason() : "an operator has ended its lease")
               .build());
       expire(offset);
@@ -356,8 +354,7 @@ public final class WorkChanges {
             Attempts.newBuilder()
                 .setReason("it was sent back from the dead-letter topic")
                 .setReopenedVersion(version);
-        if (failed == null) { // A wrong time must not remove an event that was still open.
-          fresh.setExpectedAppendUnixMs(command.getReopenAppendUnixMs(i));
+        if (failed == null) {
           block(offset).open.set(bit(offset));
           work.setOpenEvents(work.getOpenEvents() + 1).setReopenedVersion(version);
           firstOpen = Math.min(firstOpen, offset);

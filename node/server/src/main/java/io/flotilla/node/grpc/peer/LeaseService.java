@@ -6,11 +6,11 @@ import io.flotilla.node.broker.stream.OpenStreams;
 import io.flotilla.node.broker.stream.QuotaMeter;
 import io.flotilla.node.broker.work.Dispatchers;
 import io.flotilla.node.grpc.call.GrpcStream;
-import io.flotilla.proto.internal.v1.AnswerJobsRequest;
-import io.flotilla.proto.internal.v1.AnswerJobsResponse;
 import io.flotilla.proto.internal.v1.LeaseServiceGrpc;
 import io.flotilla.proto.internal.v1.ReadJobsRequest;
 import io.flotilla.proto.internal.v1.ReadJobsResponse;
+import io.flotilla.proto.internal.v1.SettleJobsRequest;
+import io.flotilla.proto.internal.v1.SettleJobsResponse;
 import io.flotilla.proto.internal.v1.TakeJobsRequest;
 import io.flotilla.proto.internal.v1.TakeJobsResponse;
 import io.flotilla.proto.internal.v1.WatchJobsRequest;
@@ -36,8 +36,8 @@ public final class LeaseService extends LeaseServiceGrpc.LeaseServiceImplBase {
   }
 
   @Override
-  public void answerJobs(AnswerJobsRequest request, StreamObserver<AnswerJobsResponse> observer) {
-    PeerService.respond(observer, dispatchers.answer(request, PeerService.context()));
+  public void settleJobs(SettleJobsRequest request, StreamObserver<SettleJobsResponse> observer) {
+    PeerService.respond(observer, dispatchers.settle(request, PeerService.context()));
   }
 
   @Override

@@ -313,10 +313,10 @@ final class Ledger {
       } else if (named && command.getEndLeases() && isDone(event)) {
         event.become(State.ACKED);
       } else if (named && (event.grant == null ? event.attempts != null : command.getEndLeases())) {
-        Attempts kept = Attempts.newBuilder().setExpiries(event.attempts().getExpiries()).build();
+
         skipped += command.getSkip() ? 1 : 0;
         event.become(command.getSkip() ? State.SKIPPED : State.OPEN);
-        event.attempts = command.getSkip() ? null : kept;
+        event.attempts = command.getSkip() ? null : Attempts.getDefaultInstance();
       }
     }
   }

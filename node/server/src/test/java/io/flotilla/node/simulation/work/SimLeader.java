@@ -29,7 +29,6 @@ import org.jspecify.annotations.Nullable;
 
 /** One leadership of a partition. It runs dispatchers as RunningDispatcher does. One thread. */
 final class SimLeader {
-  private static final FlotillaException NOT_LEADER = FlotillaException.notLeader("no", null);
 
   private final World world;
   private final SimPartition partition;
@@ -240,7 +239,7 @@ final class SimLeader {
         running = null;
         leftMs = dispatcher.leasesLeftMs();
         world.trace(partition.id, "loses its dispatcher");
-        dispatcher.close(NOT_LEADER);
+        dispatcher.close(FlotillaException.notLeader("it was discarded", null));
       }
     }
 

@@ -62,7 +62,10 @@ final class SimNode {
             if (response.hasFailure()) {
               lose(partition);
             } else {
-              ready.report(partition.id.toLong(), mutated(response.getReady().toBuilder()));
+              ready.report(
+                  partition.id.toLong(),
+                  partition.id.partition(),
+                  mutated(response.getReady().toBuilder()));
               serve();
             }
           });

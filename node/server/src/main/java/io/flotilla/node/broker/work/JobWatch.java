@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * partitions. After any failure it watches that partition again. Confined to the serial executor of
  * its {@link ReceiveQueue}.
  */
-final class LeaderWatch {
+final class JobWatch {
   private static final Backoff PAUSE = new Backoff(10, 500);
 
   /** A leader that owes its first report for this long is asked again. */
@@ -55,7 +55,7 @@ final class LeaderWatch {
   private final Set<Target> unreported = new LinkedHashSet<>();
   private final Map<Integer, Link> links = new HashMap<>();
 
-  LeaderWatch(LeaderRequests leaders, Caller caller, Executor serial, Runnable onChange) {
+  JobWatch(LeaderRequests leaders, Caller caller, Executor serial, Runnable onChange) {
     this.leaders = leaders;
     this.caller = caller;
     this.serial = serial;
@@ -159,7 +159,7 @@ final class LeaderWatch {
       target.failure = null;
       target.failures = 0;
       unreported.remove(target);
-      ready.report(response.getPartitionId(), response.getReady());
+      ready.report(response.getPartitionId(), from.nodeId, response.getReady());
     }
     onChange.run();
   }

@@ -1,6 +1,7 @@
 package io.flotilla.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
@@ -59,7 +60,7 @@ class WorkerMishapsTest {
             event -> done.incrementAndGet());
       }
 
-      Await.until("each group has run each job", SOON, () -> done.get() >= 16 * 288);
+      await().atMost(SOON).untilAsserted(() -> assertThat(done).hasValue(16 * 288));
       assertThat(cluster.node(1).log()).content().doesNotContain("OutOfMemory");
     }
   }

@@ -9,6 +9,7 @@ import io.flotilla.node.broker.stream.QuotaMeter;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.queue.ReadyPartitions;
 import io.flotilla.proto.internal.v1.GrantedEvent;
 import io.flotilla.proto.internal.v1.TakeJobsRequest;
 import io.flotilla.proto.internal.v1.TakeJobsResponse;
@@ -23,6 +24,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,9 @@ final class ReceiveCall {
 
   /** The time that is left for a leader's response. */
   private static final long DEADLINE_MARGIN_MS = 2_000;
+
+  /** How long even a call that does not wait for jobs waits for their memory. */
+  private static final long ROOM_MS_MIN = 1_000;
 
   private static final Duration TAKE_MAX = Duration.ofSeconds(30);
 
@@ -137,9 +142,12 @@ final class ReceiveCall {
   void take(TakeJobsRequest take) {
     taking = true;
     JobBytes bytes = new JobBytes(context.account(), context.account().readCapacity().relayed());
+    CompletableFuture<Void> reserved = bytes.reserve(take.getBytes());
+    // Under overload, calls that waited until their deadlines would each get their turn too late.
+    long roomMs = Math.max(waitEndMs, beganMs + ROOM_MS_MIN) - WorkContext.nowMs();
     var unused =
-        bytes
-            .reserve(take.getBytes())
+        reserved
+            .orTimeout(Math.max(roomMs, ReadyPartitions.PAUSE_MS), TimeUnit.MILLISECONDS)
             .whenComplete(
                 (done, noRoom) ->
                     queue.serial.execute(
@@ -148,6 +156,9 @@ final class ReceiveCall {
                             send(take, bytes);
                           } else {
                             taken(take, bytes, null, null);
+                            if (WorkContext.nowMs() >= waitEndMs) {
+                              respondEmpty();
+                            }
                           }
                         }));
   }

@@ -2,12 +2,15 @@ package main
 
 import (
 	"context"
+	"log"
 	"os"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/status"
 )
 
 // connect uses TLS if FLOTILLA_CA_FILE or FLOTILLA_TOKEN is set, and otherwise no TLS.
@@ -33,6 +36,23 @@ func connect(server string) (*grpc.ClientConn, error) {
 		options = append(options, grpc.WithPerRPCCredentials(bearer(token)))
 	}
 	return grpc.Dial(server, append(options, grpc.WithTransportCredentials(tls))...)
+}
+
+// call repeats a request that may or may not have arrived.
+func call[Q, A any](method func(context.Context, Q, ...grpc.CallOption) (A, error), request Q) A {
+	for ; ; time.Sleep(time.Second) {
+		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		response, err := method(ctx, request)
+		cancel()
+		switch status.Code(err) {
+		case codes.OK:
+			return response
+		case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled:
+			log.Print("trying again in a second: ", err)
+		default:
+			log.Fatal(err, status.Convert(err).Details())
+		}
+	}
 }
 
 type bearer string

@@ -2,18 +2,13 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"log"
 	"os"
-	"time"
 	"unicode/utf8"
 
 	pb "flotilla.example/stubs/flotillav1"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 )
 
 // Your work goes here. If it returns an error, the job is retried.
@@ -23,22 +18,6 @@ func handle(event *pb.Event, attempt int32) error {
 	}
 	_, err := fmt.Printf("%s %s (attempt %d)\n", event.Key, event.Value, attempt)
 	return err
-}
-
-func call[Q, A any](method func(context.Context, Q, ...grpc.CallOption) (A, error), request Q) A {
-	for ; ; time.Sleep(time.Second) {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-		response, err := method(ctx, request)
-		cancel()
-		switch status.Code(err) {
-		case codes.OK:
-			return response
-		case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled:
-			log.Print("trying again in a second: ", err)
-		default:
-			log.Fatal(err)
-		}
-	}
 }
 
 func main() {

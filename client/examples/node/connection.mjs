@@ -1,6 +1,8 @@
 // Connects with TLS if FLOTILLA_CA_FILE or FLOTILLA_TOKEN is set, or if the server has a saved login.
 import fs from 'node:fs';
 import os from 'node:os';
+import { setTimeout } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import grpc from '@grpc/grpc-js';
 
 export const options = {
@@ -37,4 +39,16 @@ function withToken(ca, token) {
   const headers = () => grpc.Metadata.fromHttp2Headers({ authorization: `Bearer ${token()}` });
   const user = grpc.credentials.createFromMetadataGenerator((call, done) => done(null, headers()));
   return grpc.credentials.combineChannelCredentials(grpc.credentials.createSsl(ca), user);
+}
+
+/** Repeats a request that may or may not have arrived. */
+export async function call(/** @type {any} */ client, /** @type {string} */ method, /** @type {object} */ request) {
+  for (;; await setTimeout(1000)) {
+    try {
+      return await promisify(client[method]).call(client, request, { deadline: Date.now() + 10_000 });
+    } catch (/** @type {any} */ error) {
+      if (!['UNAVAILABLE', 'DEADLINE_EXCEEDED', 'CANCELLED'].includes(grpc.status[error.code])) throw error;
+      console.error(`trying again in a second: ${error.details}`);
+    }
+  }
 }

@@ -1,9 +1,6 @@
 // node work.mjs SERVER TOPIC GROUP   runs jobs one at a time, as a worker of a work group.
-import { setTimeout } from 'node:timers/promises';
-import { promisify } from 'node:util';
-import { status } from '@grpc/grpc-js';
 import { ReceiveRequest, SettleRequest, WorkServiceClient } from 'flotilla-proto';
-import { credentials, options } from './connection.mjs';
+import { call, credentials, options } from './connection.mjs';
 
 /** Your work goes here. If it throws, the job is retried. @param {import('flotilla-proto').Job} job */
 async function handle({ received, deliveryAttempt }) {
@@ -11,25 +8,14 @@ async function handle({ received, deliveryAttempt }) {
   console.log(`${received?.event?.key} ${value} (attempt ${deliveryAttempt})`);
 }
 
-async function call(/** @type {Function} */ method, /** @type {object} */ request) {
-  for (;; await setTimeout(1000)) {
-    try {
-      return await promisify(method).call(client, request, { deadline: Date.now() + 10_000 });
-    } catch (/** @type {any} */ error) {
-      if (![status.UNAVAILABLE, status.DEADLINE_EXCEEDED, status.CANCELLED].includes(error.code)) throw error;
-      console.error(`trying again in a second: ${error.details}`);
-    }
-  }
-}
-
 const [server, topic, group] = process.argv.slice(2);
 const client = new WorkServiceClient(server, credentials(server), options);
 for (;;) { // The lease must cover the call's timeout plus the job.
-  const { jobs } = await call(client.receive, ReceiveRequest.create({ group, topics: [topic], leaseMs: 60_000 }));
+  const { jobs } = await call(client, 'receive', ReceiveRequest.create({ group, topics: [topic], leaseMs: 60_000 }));
   for (const job of jobs) {
     const answer = await handle(job).then(
       () => ({ ack: [job.receipt] }),
       (error) => ({ nack: [{ receipt: job.receipt, reason: String(error).slice(0, 4000) }] }));
-    await call(client.settle, SettleRequest.create({ group, ...answer }));
+    await call(client, 'settle', SettleRequest.create({ group, ...answer }));
   }
 }

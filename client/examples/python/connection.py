@@ -1,5 +1,7 @@
 """Connects with TLS if FLOTILLA_CA_FILE or FLOTILLA_TOKEN is set, and otherwise without."""
 import os
+import sys
+import time
 from pathlib import Path
 
 import grpc
@@ -21,3 +23,15 @@ def connect(server, api=grpc):
     if token:
         credentials = grpc.composite_channel_credentials(credentials, grpc.access_token_call_credentials(token))
     return api.secure_channel(server, credentials, OPTIONS)
+
+
+def call(method, request):
+    """Repeats a request that may or may not have arrived."""
+    while True:
+        try:
+            return method(request, timeout=10)
+        except grpc.RpcError as error:
+            if error.code().name not in ("UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED"):
+                raise
+            print(f"trying again in a second: {error.details()}", file=sys.stderr)
+            time.sleep(1)

@@ -1,27 +1,14 @@
 """python3 work.py SERVER TOPIC GROUP   runs jobs one at a time, as a worker of a work group."""
 import sys
-import time
 
-import grpc
 from flotilla.v1.work_service_pb2 import ReceiveRequest, SettleRequest
 from flotilla.v1.work_service_pb2_grpc import WorkServiceStub
 
-from connection import connect
+from connection import call, connect
 
 
 def handle(event, attempt):  # Your work goes here. If it raises, the job is retried.
     print(f"{event.key.decode()} {event.value.decode()} (attempt {attempt})", flush=True)
-
-
-def call(method, request):
-    while True:
-        try:
-            return method(request, timeout=10)
-        except grpc.RpcError as error:
-            if error.code().name not in ("UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED"):
-                raise
-            print(f"trying again in a second: {error.details()}", file=sys.stderr)
-            time.sleep(1)
 
 
 server, topic, group = sys.argv[1:]

@@ -53,14 +53,10 @@ export function Jobs({ group }: { group: GroupPage }) {
         )}
       </div>
       {work.failing > 0 && list('failing')}
-      <div class="bar">
-        <div class="title">
-          <h2>Running jobs</h2>
-          <p>
-            {number(work.running)} running, {number(work.ready)} ready for a worker
-          </p>
-        </div>
-      </div>
+      <h2>Running jobs</h2>
+      <p class="muted">
+        {number(work.running)} running, {number(work.ready)} ready for a worker
+      </p>
       {work.running > 0 && list('running')}
       {dialog && !dialog.skip && <RetryEvents group={name} row={dialog.row} onClose={close} />}
       {redrives.value && <Redrive group={name} onClose={() => (redrives.value = false)} />}

@@ -98,7 +98,7 @@ public final class StubWorker implements AutoCloseable {
   }
 
   public ErrorReason extend(Job job) {
-    return settle(SettleRequest.newBuilder().addExtend(job.getReceipt()));
+    return settle(SettleRequest.newBuilder().addExtendLease(job.getReceipt()));
   }
 
   public ErrorReason release(Job job) {

@@ -124,7 +124,7 @@ final class Settler {
   private void send(Unsettled one, long nowNanos) {
     var request = SettleRequest.newBuilder().setGroup(calls.options.group()).setWorker(calls.name);
     List<Lease> extended = List.copyOf(one.extensions);
-    extended.forEach(lease -> request.addExtend(lease.receipt));
+    extended.forEach(lease -> request.addExtendLease(lease.receipt));
     List<Lease> answered = new ArrayList<>();
     for (var next : one.answers.entrySet()) {
       if (answered.size() == ANSWERS_MAX || request.getNackCount() == NACKS_MAX) {

@@ -112,7 +112,7 @@ public final class WorkApi {
     }
     return settled.thenApply(
         response -> {
-          if (!response.getRefusedMap().keySet().containsAll(request.getExtendList())) {
+          if (!response.getRefusedMap().keySet().containsAll(request.getExtendLeaseList())) {
             queue(subject(request.getGroup(), context), context).keepListed(worker, context);
           }
           return response;

@@ -110,13 +110,13 @@ final class WorkChecks {
         "the number of receipts",
         request.getAckCount()
             + request.getNackCount()
-            + request.getExtendCount()
+            + request.getExtendLeaseCount()
             + request.getReleaseCount(),
         ANSWERS_MAX);
     List<Answer> all = new ArrayList<>();
     BiConsumer<List<String>, AnswerKind> add =
         (receipts, kind) -> receipts.forEach(one -> all.add(answer(kind).setReceipt(one).build()));
-    add.accept(request.getExtendList(), AnswerKind.ANSWER_KIND_EXTEND);
+    add.accept(request.getExtendLeaseList(), AnswerKind.ANSWER_KIND_EXTEND);
     add.accept(request.getAckList(), AnswerKind.ANSWER_KIND_ACK);
     request.getNackList().forEach(one -> all.add(nack(one).setReceipt(one.getReceipt()).build()));
     add.accept(request.getReleaseList(), AnswerKind.ANSWER_KIND_RELEASE);

@@ -210,6 +210,11 @@ class RestoredWorkTest {
     source.restore(RestoreTopicRequest.newBuilder().setTopic("orders"));
 
     assertGoesOn(source);
+    assertThat(source.run(0, "group redrive " + group + " --from dead")).contains("sent 1 event");
+    try (StubWorker worker = worker(source, "")) {
+      worker.ack(worker.next("c1"));
+    }
+    source.run(0, "group delete " + group + "-redrive --yes");
   }
 
   @Test

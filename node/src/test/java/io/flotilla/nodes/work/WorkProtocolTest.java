@@ -325,6 +325,8 @@ class WorkProtocolTest extends WorkFixture {
     dead.settle(
         SettleRequest.newBuilder().setStopping(true)); // Its node has not reported its job yet.
     assertThat(cluster.flotilla(1, "group", "delete", group, "--yes")).contains("still run 1 job");
+    assertThat(cluster.flotilla(1, "group", "delete", group, "--topic", topic.getName(), "--yes"))
+        .contains("still run 1 job");
     skip(offset(0).setEndLeases(true));
     cluster.flotilla(0, "group", "delete", group, "--yes");
   }

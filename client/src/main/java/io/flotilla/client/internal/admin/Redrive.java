@@ -5,6 +5,9 @@ import io.flotilla.client.WorkGroups;
 import io.flotilla.client.internal.connection.UnaryCalls.Repeat;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.DeadLetterOrigin;
+import io.flotilla.proto.v1.DescribeGroupRequest;
+import io.flotilla.proto.v1.GroupAdminServiceGrpc;
+import io.flotilla.proto.v1.GroupPartition;
 import io.flotilla.proto.v1.Job;
 import io.flotilla.proto.v1.JobFilter;
 import io.flotilla.proto.v1.ReceiveRequest;
@@ -36,14 +39,16 @@ final class Redrive {
   /** It ends when no dead letter from before its start has come for this long. */
   private static final int QUIET_MS = 1_000;
 
-  private record Source(String topic, long topicId, int partition) {}
+  /** Without the topic's id, which a restore changes. The append time identifies the event. */
+  private record Source(String topic, int partition) {}
 
   private final WorkGroupCalls calls;
   private final String group;
   private final ReceiveRequest request;
   private final List<List<String>> held = new ArrayList<>();
   private long ignored;
-  private long left;
+  private long startMs = Long.MAX_VALUE; // by the cluster's clock
+
   private long reopened;
   private long removed;
 
@@ -72,20 +77,34 @@ final class Redrive {
           .forEach(some -> settle(SettleRequest.newBuilder().addAllRelease(some)));
       settle(SettleRequest.newBuilder().setStopping(true));
     }
-    left +=
-        calls
-            .listJobs(
-                request.getGroup(),
-                request.getTopics(0),
-                JobFilter.JOB_FILTER_RUNNING,
-                Integer.MAX_VALUE)
-            .size();
-    return new WorkGroups.Redriven(reopened, removed, ignored, left);
+
+    return new WorkGroups.Redriven(reopened, removed, ignored, left());
+  }
+
+  /** The dead letters of those partitions that still have some from before the start. */
+  private long left() {
+    var describe = DescribeGroupRequest.newBuilder().setGroup(request.getGroup()).build();
+    return calls
+        .unary()
+        .call(
+            GroupAdminServiceGrpc::newBlockingStub,
+            stub -> stub.describeGroup(describe),
+            Repeat.READ,
+            calls.timeout())
+        .getGroup()
+        .getPartitionsList()
+        .stream()
+        .filter(
+            one ->
+                one.getTopic().equals(request.getTopics(0))
+                    && one.getWork().getOldestOpenUnixMs() <= startMs)
+        .mapToLong(GroupPartition::getLagEvents)
+        .sum();
   }
 
   /** Jobs that fail again become new dead letters. Those are left for the next time. */
   private void readAll() {
-    long startMs = Long.MAX_VALUE;
+
     long busyNanos = System.nanoTime();
     do {
       ReceiveResponse response = calls.call(stub -> stub.receive(request), Repeat.IDEMPOTENT);
@@ -119,8 +138,6 @@ final class Redrive {
         (source, some) -> {
           if (reopen(source, some.values())) {
             ack(some.keySet());
-          } else {
-            left += some.size();
           }
         });
   }
@@ -141,14 +158,12 @@ final class Redrive {
     UnaryOperator<String> header = name -> headers.getOrDefault(HEADER + name, "");
     if (header.apply("group").equals(group)
         && header.apply("partition").matches("[0-9]{1,9}")
-        && Stream.of("topic.id", "offset", "append.time")
+        && Stream.of("offset", "append.time")
             .map(header)
             .allMatch(text -> text.matches("[0-9]{1,18}"))) {
       Source source =
-          new Source(
-              header.apply("topic"),
-              Long.parseLong(header.apply("topic.id")),
-              Integer.parseInt(header.apply("partition")));
+          new Source(header.apply("topic"), Integer.parseInt(header.apply("partition")));
+
       origins
           .computeIfAbsent(source, any -> new LinkedHashMap<>())
           .put(
@@ -166,7 +181,7 @@ final class Redrive {
   /** Returns false if the caller may not do that. */
   private boolean reopen(Source source, Collection<DeadLetterOrigin> events) {
     var retry = RetryEventsRequest.newBuilder().setGroup(group).addAllReopen(events);
-    retry.getSelectionBuilder().setTopic(source.topic).setTopicId(source.topicId);
+    retry.getSelectionBuilder().setTopic(source.topic);
     try {
       RetryEventsResponse done = calls.call(stub -> stub.retryEvents(retry.build()), Repeat.ONCE);
       reopened += done.getChangedEvents();
@@ -175,7 +190,6 @@ final class Redrive {
     } catch (FlotillaClientException e) {
       switch (Objects.requireNonNullElse(e.reason(), ErrorReason.ERROR_REASON_UNSPECIFIED)) {
         case ERROR_REASON_TOPIC_NOT_FOUND,
-            ERROR_REASON_WRONG_TOPIC_INCARNATION,
             ERROR_REASON_PARTITION_NOT_FOUND,
             ERROR_REASON_INVALID_ARGUMENT ->
             removed += events.size();

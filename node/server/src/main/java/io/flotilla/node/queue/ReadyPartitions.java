@@ -169,7 +169,7 @@ public final class ReadyPartitions {
     return built;
   }
 
-  /** Takes the response to a chosen request; null if it has failed, or was not sent. */
+  /** Takes the response to a chosen request; null if it has failed. */
   public void ended(TakeJobsRequest request, @Nullable TakeJobsResponse response, long nowMs) {
     if (request.getFreePoints() > 0) {
       askingForSuspects.remove(request.getWorker());

@@ -38,9 +38,11 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -115,17 +117,27 @@ record GroupChanges(
   private CompletableFuture<Void> requireUnused(String group, RequestContext context) {
     return calls
         .read(group, true, context)
-        .thenCompose(
-            snapshot ->
-                !GroupDescriber.state(requireNone(snapshot)).hasWork()
-                    ? CompletableFuture.completedFuture(null)
-                    : describer
-                        .describe(group, context)
-                        .thenAccept(
-                            found ->
-                                requireNoLeases(
-                                    found.getPartitionsList().stream()
-                                        .mapToInt(one -> one.getWork().getLeasedEvents()))));
+        .thenCompose(snapshot -> requireNoJobRuns(requireNone(snapshot), topic -> true, context));
+  }
+
+  private CompletableFuture<Void> requireNoJobRuns(
+      GroupSnapshot snapshot, IntPredicate topicIds, RequestContext context) {
+    ConsumerGroupState group = GroupDescriber.state(snapshot);
+    List<PartitionId> ids =
+        group.getLeftList().stream()
+            .filter(one -> group.hasWork() && topicIds.test(one.getTopicId()))
+            .map(one -> router.image().topic(one.getTopicId()))
+            .filter(Objects::nonNull)
+            .flatMap(topic -> IntStream.range(0, topic.partitionCount()).mapToObj(topic::partition))
+            .toList();
+    return ids.isEmpty()
+        ? CompletableFuture.completedFuture(null)
+        : committedOffsets
+            .rows(group, ids, context)
+            .thenAccept(
+                rows ->
+                    requireNoLeases(
+                        rows.values().stream().mapToInt(one -> one.getWork().getLeasedEvents())));
   }
 
   private record Plan(
@@ -262,7 +274,7 @@ record GroupChanges(
               CompletableFuture<Void> unread =
                   calls
                       .read(request.getGroup(), true, context)
-                      .thenAccept(snapshot -> requireUnread(snapshot, topic));
+                      .thenCompose(snapshot -> requireUnread(snapshot, topic, context));
               return request.getValidateOnly()
                   ? unread
                   : unread.thenCompose(checked -> forget(request.getGroup(), topic, context));
@@ -283,8 +295,9 @@ record GroupChanges(
     return calls
         .read(group, true, context)
         .thenCompose(
+            snapshot -> requireUnread(snapshot, topic, context).thenApply(unread -> snapshot))
+        .thenCompose(
             snapshot -> {
-              requireUnread(snapshot, topic);
               ConsumerGroupState state = GroupDescriber.state(snapshot);
               var generations =
                   ConsumerGroupOutcome.newBuilder()
@@ -306,7 +319,8 @@ record GroupChanges(
                     partitions));
   }
 
-  private static void requireUnread(GroupSnapshot snapshot, TopicInfo topic) {
+  private CompletableFuture<Void> requireUnread(
+      GroupSnapshot snapshot, TopicInfo topic, RequestContext context) {
     ConsumerGroupState state = GroupDescriber.state(snapshot);
     // The group lists the topics of a classic member only when its rebalance has ended.
     boolean subscribed =
@@ -325,6 +339,7 @@ record GroupChanges(
           "members of consumer group \"%s\" read topic \"%s\""
               .formatted(state.getName(), topic.name()));
     }
+    return requireNoJobRuns(snapshot, id -> id == topic.topicId(), context);
   }
 
   private CompletableFuture<Void> forget(String group, TopicInfo topic, RequestContext context) {

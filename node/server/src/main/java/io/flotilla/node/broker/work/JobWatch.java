@@ -35,7 +35,7 @@ final class JobWatch {
   private static final Duration SILENT_MAX = Duration.ofSeconds(15);
 
   private static final class Target {
-    final WatchJobsRequest request;
+    WatchJobsRequest request;
     @Nullable Link link;
     @Nullable FlotillaException failure; // since the last report
     int failures;
@@ -70,6 +70,8 @@ final class JobWatch {
       Target known = before.get(request.getPartitionId());
       if (known != null && known.request.getGeneration() == request.getGeneration()) {
         before.remove(request.getPartitionId());
+        known.request = request; // Its start may have changed.
+
       } else {
         known = new Target(request);
         unreported.add(known);

@@ -2,6 +2,7 @@ package io.flotilla.node.broker.work;
 
 import com.google.common.collect.Lists;
 import io.flotilla.node.broker.member.MissingTopics;
+import io.flotilla.node.broker.request.CallAccount;
 import io.flotilla.node.broker.request.EventTraces;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.stream.CallThreads;
@@ -157,7 +158,7 @@ final class ReceiveCall {
                           } else {
                             taken(take, bytes, null, null);
                             if (WorkContext.nowMs() >= waitEndMs) {
-                              respondEmpty();
+                              fail(CallAccount.full());
                             }
                           }
                         }));

@@ -76,11 +76,12 @@ final class ReceiveQueue {
   private final Runnable onEnd;
   private final Set<ReceiveCall> calls = new LinkedHashSet<>();
   private Caller caller; // of the last call
-  private Position start = Position.getDefaultInstance(); // likewise
+  private Position start = Position.getDefaultInstance(); // of the newest worker
   private @Nullable ConsumerGroupState group;
   private MetadataImage image = MetadataImage.EMPTY; // from which the partitions were chosen
   private List<AccessState> rights = List.of(); // likewise
   private int partitions;
+  private long chargedBytes;
   private boolean lacksTopic; // The coordinator and this node know different topics.
   private long calledMs = WorkContext.nowMs();
   private boolean serveDue;
@@ -110,8 +111,15 @@ final class ReceiveQueue {
             return;
           }
           calls.add(call);
-          start = WorkChecks.start(call.request);
+
           boolean isNew = called(call.worker, call.context);
+          Position wanted = WorkChecks.start(call.request);
+          if (group == null || (isNew && !wanted.equals(start))) {
+            start = wanted;
+            if (group != null) {
+              choosePartitions(group);
+            }
+          }
           boolean waits = isNew || group == null || reports.isOverdue(calledMs);
           call.begin(isNew, waits ? reports.hurry() : CompletableFuture.completedFuture(null));
           serveSoon();
@@ -142,9 +150,12 @@ final class ReceiveQueue {
             + 2L * subject.getSerializedSize()
             + partitions * PARTITION_BYTES
             + reports.workers() * WORKER_BYTES;
-    if (!heap.tryResize(bytes)) {
+    if (bytes <= chargedBytes) {
+      heap.add(bytes - chargedBytes);
+    } else if (!heap.tryAdd(bytes - chargedBytes)) {
       throw CallAccount.full();
     }
+    chargedBytes = bytes;
   }
 
   /** Ends a worker's calls. Completes when this queue no longer reports that worker. */
@@ -333,7 +344,9 @@ final class ReceiveQueue {
   /** Notes a leader's response. Without either argument, the request was not sent. */
   void taken(
       TakeJobsRequest request, @Nullable TakeJobsResponse response, @Nullable Throwable fault) {
-    watch.ready.ended(request, response, WorkContext.nowMs());
+    boolean unsent = response == null && fault == null; // Its leader owes nothing.
+    watch.ready.ended(
+        request, unsent ? TakeJobsResponse.getDefaultInstance() : response, WorkContext.nowMs());
     if (fault != null) {
       watch.lost(request.getPartitionId(), StatusMapper.rejection(fault));
     }

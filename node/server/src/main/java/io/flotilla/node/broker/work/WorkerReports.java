@@ -36,6 +36,7 @@ final class WorkerReports {
   private final Map<String, ReportedWorker> unreported = new HashMap<>();
   private CompletableFuture<Void> next = new CompletableFuture<>();
   private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
+  private boolean hasSent;
   private long dueMs = Long.MIN_VALUE;
 
   /**
@@ -100,11 +101,14 @@ final class WorkerReports {
     ReportWorkersRequest report = subject.toBuilder().addAllWorkers(unreported.values()).build();
     unreported.clear();
     dueMs = nowMs + EVERY_MS;
+    // Only the first one is needed to serve calls. Later ones must soon turn to a new coordinator.
+    Duration timeout = hasSent ? Duration.ofMillis(EVERY_MS) : REPORT_MAX;
+    hasSent = true;
     last = next;
     next = new CompletableFuture<>();
     var unused =
         node.groups()
-            .report(report, RequestContext.of(caller, REPORT_MAX, serial))
+            .report(report, RequestContext.of(caller, timeout, serial))
             .whenComplete(
                 (group, fault) ->
                     serial.execute(

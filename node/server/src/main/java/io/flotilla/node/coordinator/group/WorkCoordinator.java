@@ -41,6 +41,9 @@ final class WorkCoordinator {
   private static final long TOPIC_BYTES = 60;
   private static final long EXPIRE_EVERY_MS = 1_000;
 
+  /** By then, each node has given up a report to the previous leader, and has sent the next one. */
+  private static final long REPORTED_MS = 5_000;
+
   private record Key(long owner, String name) {}
 
   /**
@@ -63,7 +66,7 @@ final class WorkCoordinator {
 
   void lead() {
     unreported = shard.images().keySet();
-    timers.after(GroupShard.FAIL_OVER.toMillis(), "reported", () -> unreported = Set.of());
+    timers.after(REPORTED_MS, "reported", () -> unreported = Set.of());
   }
 
   void follow() {

@@ -65,6 +65,7 @@ import io.flotilla.node.trace.Traces;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
@@ -108,6 +109,7 @@ public final class Broker {
   private final ScheduleApi schedule;
   private final RecordPublishApi recordPublish;
   private final RecordReadApi recordRead;
+  private final CompletableFuture<Void> leaving = new CompletableFuture<>();
   private final GroupApi groups;
   private final KafkaGroupApi kafkaGroups;
   private final MemberApi members;
@@ -211,7 +213,7 @@ public final class Broker {
             router, groupCalls, new PublishForCaller(publish), quotas, settings, traces, budget);
     dispatchers =
         new Dispatchers(forWork, grouping.time(), new JobMeters(nodeMeters), gate::isOpen);
-    work = new WorkApi(forWork, dispatchers, pages, offsets);
+    work = new WorkApi(forWork, dispatchers, pages, offsets, leaving);
     cleaner = new OffsetCleaner(grouping, groupCalls, dispatchers::cleanUp, ownWork);
     unclaimedLag = new UnclaimedLag(grouping.coordinators(), router, offsets, ownWork);
   }
@@ -361,7 +363,7 @@ public final class Broker {
   public void leave() {
     gate.close();
     recordRead.leave();
-    work.leave();
+    leaving.complete(null);
     cleaner.close();
     unclaimedLag.close();
     connectivity.close();

@@ -28,7 +28,7 @@ final class KeyQueues {
   private static final int SHRINK_FACTOR = 4;
 
   // Estimated heap. A head is also in the sets of ReadyEvents, or has a lease.
-  private static final long HEAD_BYTES = 500;
+  static final long HEAD_BYTES = 500;
   private static final long QUEUED_BYTES = 32;
 
   private static final class Key {

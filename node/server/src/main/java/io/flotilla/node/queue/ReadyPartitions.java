@@ -56,6 +56,7 @@ public final class ReadyPartitions {
 
     long pausedUntilMs = Long.MIN_VALUE;
     int jobBytes;
+    int deadLetterBytes;
 
     Source(long id) {
       this.id = id;
@@ -156,7 +157,8 @@ public final class ReadyPartitions {
     if (request.getFreePoints() > 0) {
       askingForSuspects.add(request.getWorker());
     }
-    int expected = source.jobBytes > 0 ? source.jobBytes : Math.min(lastJobBytes, 4 * BYTES_MAX);
+    int last = request.getDeadLetters() ? source.deadLetterBytes : source.jobBytes;
+    int expected = last > 0 ? last : Math.min(lastJobBytes, 4 * BYTES_MAX);
     int one = expected + expected / 8;
     int all = (int) Math.min(BYTES_MAX, (long) one * request.getCount());
     TakeJobsRequest built =
@@ -182,6 +184,10 @@ public final class ReadyPartitions {
     source.leader.owesSinceMs = response == null ? source.leader.owesSinceMs : Long.MAX_VALUE;
     if (response == null || response.getLargestBytes() == 0) {
       source.pausedUntilMs = nowMs + PAUSE_MS;
+      return;
+    }
+    if (request.getDeadLetters()) {
+      source.deadLetterBytes = response.getLargestBytes();
       return;
     }
     source.jobBytes = response.getLargestBytes();

@@ -107,6 +107,11 @@ public final class WorkDispatcher {
     this.scanner = new Scanner(log, events, keys, ready, leases);
   }
 
+  /** The heap that a dispatcher needs for the stored leases, whatever {@link WorkLog} allows. */
+  public static long leaseBytes(OffsetState row) {
+    return row.getWork().getLeasedEvents() * KeyQueues.HEAD_BYTES;
+  }
+
   /** The time that each lease has left. */
   public Map<Lease, Long> leasesLeftMs() {
     return row == null ? leftBeforeMs : leases.leftMs();

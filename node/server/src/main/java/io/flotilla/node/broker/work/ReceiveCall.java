@@ -23,6 +23,7 @@ import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.ReceiveResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -92,6 +93,7 @@ final class ReceiveCall {
    */
   void begin(boolean first, CompletableFuture<Void> report) {
     isFirst = first;
+    queue.quota = queue.quota == null ? quota : queue.quota;
     reported = report;
     alarm = CallThreads.after(waitEndMs - beganMs, queue.serial, queue::serveSoon);
     context
@@ -113,7 +115,7 @@ final class ReceiveCall {
   }
 
   boolean mayTake(long nowMs) {
-    return nowMs < giveUpMs && quota.delayMs() == 0;
+    return nowMs < giveUpMs && Objects.requireNonNull(queue.quota).delayMs() == 0;
   }
 
   /** A new request, still without its partition. */
@@ -211,6 +213,7 @@ final class ReceiveCall {
     }
     EventTraces.delivered(
         node.traces(), topic, request.getGroup(), Lists.transform(events, GrantedEvent::getEvent));
+    queue.quota = quota;
     queue.reports.called(
         worker, context.host(), Math.max(WorkerReports.LISTED_MS, take.getPolicy().getLeaseMs()));
     return response;

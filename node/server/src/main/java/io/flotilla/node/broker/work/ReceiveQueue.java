@@ -6,6 +6,7 @@ import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.broker.stream.CallThreads;
+import io.flotilla.node.broker.stream.QuotaMeter;
 import io.flotilla.node.broker.stream.SerialExecutor;
 import io.flotilla.node.budget.Account;
 import io.flotilla.node.budget.Holding;
@@ -58,6 +59,9 @@ final class ReceiveQueue {
   private static final long PARTITION_BYTES = 700;
   private static final long WORKER_BYTES = 600;
 
+  /** The budget would close connections to make room for one large charge. */
+  private static final long PIECE_BYTES = 8 << 10;
+
   /**
    * What the calls have in common.
    *
@@ -70,13 +74,17 @@ final class ReceiveQueue {
   final Executor serial;
   final JobWatch watch;
   final WorkerReports reports;
+
+  /** That of the last call with jobs. A new call's own would always be last in the user's queue. */
+  @Nullable QuotaMeter quota;
+
   private final ReportWorkersRequest subject;
   private final Account account;
   private final Holding heap;
   private final Runnable onEnd;
   private final Set<ReceiveCall> calls = new LinkedHashSet<>();
   private Caller caller; // of the last call
-  private Position start = Position.getDefaultInstance(); // of the newest worker
+  private Position start = Position.getDefaultInstance(); // likewise
   private @Nullable ConsumerGroupState group;
   private MetadataImage image = MetadataImage.EMPTY; // from which the partitions were chosen
   private List<AccessState> rights = List.of(); // likewise
@@ -114,11 +122,10 @@ final class ReceiveQueue {
 
           boolean isNew = called(call.worker, call.context);
           Position wanted = WorkChecks.start(call.request);
-          if (group == null || (isNew && !wanted.equals(start))) {
-            start = wanted;
-            if (group != null) {
-              choosePartitions(group);
-            }
+          boolean differs = wanted.getKind() != start.getKind();
+          start = wanted;
+          if (group != null && differs && (isNew || calls.size() == 1)) {
+            choosePartitions(group);
           }
           boolean waits = isNew || group == null || reports.isOverdue(calledMs);
           call.begin(isNew, waits ? reports.hurry() : CompletableFuture.completedFuture(null));
@@ -150,12 +157,11 @@ final class ReceiveQueue {
             + 2L * subject.getSerializedSize()
             + partitions * PARTITION_BYTES
             + reports.workers() * WORKER_BYTES;
-    if (bytes <= chargedBytes) {
-      heap.add(bytes - chargedBytes);
-    } else if (!heap.tryAdd(bytes - chargedBytes)) {
-      throw CallAccount.full();
+    for (; chargedBytes < bytes; chargedBytes += PIECE_BYTES) {
+      if (!heap.tryAdd(PIECE_BYTES)) {
+        throw CallAccount.full();
+      }
     }
-    chargedBytes = bytes;
   }
 
   /** Ends a worker's calls. Completes when this queue no longer reports that worker. */

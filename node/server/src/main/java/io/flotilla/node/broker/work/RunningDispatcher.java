@@ -3,12 +3,15 @@ package io.flotilla.node.broker.work;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.node.broker.request.CallAccount;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.broker.stream.CallThreads;
 import io.flotilla.node.broker.stream.CallThreads.Alarm;
 import io.flotilla.node.broker.stream.SerialExecutor;
 import io.flotilla.node.budget.Account;
+import io.flotilla.node.budget.Holding;
+import io.flotilla.node.budget.Pool;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Owners;
 import io.flotilla.node.partition.Partition;
@@ -55,6 +58,9 @@ final class RunningDispatcher {
   private final ReplicaLog log;
   private final WorkDispatcher dispatcher;
   private final long term;
+  private final Holding leaseHeap;
+  private long leaseBytes = -1; // before the first step
+
   private Alarm alarm = () -> {};
   private long alarmMs = Long.MAX_VALUE;
   private long permittedMs = WorkContext.nowMs() - PERMIT_MS;
@@ -70,7 +76,8 @@ final class RunningDispatcher {
     this.group = key.group();
     this.user = user;
     this.term = partition.term();
-    this.account = all.node.account(user, () -> {}); // It holds nothing, so it is never evicted.
+    this.account = all.node.account(user, this::evict);
+    this.leaseHeap = account.hold(Pool.HEAP);
     this.serial = new SerialExecutor(account, this::end, () -> {});
     this.log = new ReplicaLog(all, partition, group, user, this::loaded);
     byte[] secret = new byte[Receipt.KEY_BYTES];
@@ -164,6 +171,7 @@ final class RunningDispatcher {
       permittedMs = nowMs;
       account.permitted();
     }
+    chargeLeases();
     WorkCommand command =
         dispatcher.step(nowMs, unixMs.getAsLong(), lagMs, all.serving.getAsBoolean());
     if (command != null) {
@@ -177,6 +185,30 @@ final class RunningDispatcher {
         log.await(dispatcher.awaitedOffset(), this::wake);
       }
     }
+  }
+
+  /** Stored leases must be loaded even if the memory for keys is full. Then their user pays. */
+  private void chargeLeases() {
+    OffsetState row = leaseBytes == 0 ? null : log.row();
+    long needed = row == null ? 0 : WorkDispatcher.leaseBytes(row);
+    if (leaseBytes < 0) {
+      leaseBytes = log.hasCapacityForKeys(needed) ? 0 : needed;
+      if (leaseBytes > 0 && !leaseHeap.tryAdd(leaseBytes)) {
+        throw CallAccount.full();
+      }
+    } else if (needed < leaseBytes) {
+      leaseHeap.add(needed - leaseBytes);
+      leaseBytes = needed;
+    }
+  }
+
+  private void evict() {
+    serial.execute(
+        () -> {
+          if (ended == null) {
+            close(CallAccount.full());
+          }
+        });
   }
 
   /** Without a slot, its leases stay stored until a worker calls, or a slot is free. */
@@ -275,6 +307,7 @@ final class RunningDispatcher {
     dispatcher.close(ended);
     log.close();
     releaseSlot();
+    leaseHeap.close();
     account.close();
   }
 }

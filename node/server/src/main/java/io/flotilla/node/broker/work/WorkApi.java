@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
@@ -50,11 +51,17 @@ public final class WorkApi {
   /** Each is charged to its user. */
   private final Map<ReceiveQueue.Key, ReceiveQueue> queues = new ConcurrentHashMap<>();
 
+  /** Serves until {@code leaving} completes, when the node begins to shut down. */
   public WorkApi(
-      WorkContext node, Dispatchers dispatchers, PageToken pages, OffsetRouting offsets) {
+      WorkContext node,
+      Dispatchers dispatchers,
+      PageToken pages,
+      OffsetRouting offsets,
+      CompletionStage<?> leaving) {
     this.node = node;
     this.leaders = new LeaderRequests(node, dispatchers);
     this.operator = new OperatorCalls(node, pages, offsets);
+    var unused = leaving.thenRun(this::leave);
   }
 
   public CompletableFuture<ReceiveResponse> receive(Admission call, ReceiveRequest request) {
@@ -135,7 +142,7 @@ public final class WorkApi {
   }
 
   /** Fails the waiting calls, so that their workers turn to other nodes. */
-  public void leave() {
+  private void leave() {
     var why =
         new FlotillaException(ErrorReason.ERROR_REASON_SHUTTING_DOWN, "the node is shutting down");
     queues.values().forEach(queue -> queue.close(why));

@@ -4,6 +4,7 @@ import io.flotilla.node.broker.group.GroupCalls;
 import io.flotilla.node.broker.publish.PublishForCaller;
 import io.flotilla.node.broker.quota.Quotas;
 import io.flotilla.node.broker.request.BrokerSettings;
+import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.budget.Account;
 import io.flotilla.node.budget.Budget;
 import io.flotilla.node.router.Router;
@@ -25,6 +26,8 @@ public record WorkContext(
 
   /** Opens an account for work that outlasts its call. The user is empty without a login. */
   Account account(String user, Runnable evicted) {
-    return user.isEmpty() ? budget.unlimited("work groups", evicted) : budget.user(user, evicted);
+    return user.isEmpty()
+        ? budget.unlimited(Caller.ANYBODY.name(), evicted)
+        : budget.user(user, evicted);
   }
 }

@@ -3,6 +3,7 @@ package io.flotilla.cluster;
 import io.flotilla.client.Admin;
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.Handler;
 import io.flotilla.client.NackException;
 import io.flotilla.client.NewTopic;
@@ -10,6 +11,7 @@ import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.WorkOptions;
 import io.flotilla.client.Worker;
 import io.flotilla.cluster.harness.Await;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.JobFilter;
 import java.time.Duration;
 import java.util.List;
@@ -26,6 +28,10 @@ final class ExampleEvents {
       try (FlotillaClient client = FlotillaClient.connect(servers)) {
         Event event = Event.of("cart-7", "Hello");
         client.scheduler().schedule("notifications", "reminder-1", event, Duration.ofDays(1));
+      } catch (FlotillaClientException e) {
+        if (e.reason() != ErrorReason.ERROR_REASON_SCHEDULE_ID_USED) { // by the example before
+          throw e;
+        }
       }
     }
     if (words.get(0).equals("group") && words.contains("mailer")) {

@@ -154,7 +154,7 @@ class ShippedMonitoringTest {
   @Test
   void theRunbookHasAnAnswerUnderEachHeading() throws IOException {
     String[] parts = Files.readString(DOCS.resolve("operating/alerts.md")).split("\n## ", -1);
-    assertThat(parts).hasSize(26);
+    assertThat(parts).hasSize(24);
     for (int i = 1; i < parts.length; i++) {
       assertThat(parts[i]).contains("**Means**:", "**Look at**:", "**Do**:");
     }

@@ -109,7 +109,7 @@ class EverydayCommandsTest {
     assertThat(run(3, "topic delete reminders --dry-run")).contains("2 scheduled events");
     assertThat(run(1, "scheduled cancel reminders first")).contains("no event first with this key");
     assertThat(run(0, "scheduled cancel reminders first --key cart-7")).contains("is cancelled");
-    assertThat(run(1, later)).contains("is cancelled");
+    assertThat(run(1, later)).contains("were cancelled");
     for (String wrong : List.of("--in 1h", "--value a --id a", "--value a --in 1h --partition 0")) {
       run(2, "publish reminders " + wrong);
     }

@@ -120,12 +120,12 @@ class WorkOperationsTest {
   void aParkedEventIsShownAndRetriedAndSkipped() {
     try (Worker worker = parked("mail")) {
       assertThat(run(0, "group jobs mail"))
-          .containsPattern("mail +0@0 +anna +1 +parked +no such .*address")
+          .containsPattern("mail +0@0 +anna +1 +parked +- +no such .*address")
           .doesNotContain("\033");
       assertThat(run(0, "group list")).containsPattern("mail +work +stable +1");
       assertThat(run(0, "group describe mail"))
           .contains("mail waits for an operator; 1 event is parked", "WORKER")
-          .containsPattern("mail +0 +3 +2 +0 +1 +1 +0.0");
+          .containsPattern("mail +0 +3 +2 +0 +0 +1 +1 +0.0");
       assertThat(run(1, "explain group mail"))
           .contains("key \"anna\" waits for mail-0@0", "flotilla group skip mail mail 0@0")
           .doesNotContain("subscribes", "\033");
@@ -142,7 +142,7 @@ class WorkOperationsTest {
           .contains("skipped 1 event", "Not changed: 1 event");
       awaitOpen("mail", 0, 0);
       assertThat(run(0, "group describe mail")).contains("has caught up", "1 skipped");
-      assertThat(run(0, "group jobs mail")).contains("no event of mail is failing");
+      assertThat(run(0, "group jobs mail")).contains("no job of mail is running or failing");
     }
   }
 
@@ -156,7 +156,7 @@ class WorkOperationsTest {
 
     assertThat(run(0, "work long --group long --max 2 -- true")).contains("1 event acknowledged");
 
-    assertThat(run(0, "group jobs long")).containsPattern("parked +its key has 200000 bytes");
+    assertThat(run(0, "group jobs long")).containsPattern("parked +- +its key has 200000 bytes");
   }
 
   @Test

@@ -98,7 +98,7 @@ final class WorkDiagnosisTest {
     assertThat(found.failing().get(0).because())
         .isEqualTo(
             "key \"a\" waits for orders-2@17, which is tried again in 8 s, after 3 attempts:"
-                + " no\\nway");
+                + " no ... way");
   }
 
   @Test

@@ -2,6 +2,9 @@ package io.flotilla.node.grpc.call;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.proto.v1.PublishResponse;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -16,8 +19,8 @@ class FaultBarrierTest {
 
   @Test
   void nothingPassesAfterARequestThatWasNotParsed() {
-    List<ServerCall<String, String>> guarded = new ArrayList<>();
-    ServerCall.Listener<String> requests =
+    List<ServerCall<PublishRequest, PublishResponse>> guarded = new ArrayList<>();
+    ServerCall.Listener<PublishRequest> requests =
         new FaultBarrier()
             .interceptCall(
                 new RecordedCall(),
@@ -26,21 +29,21 @@ class FaultBarrierTest {
                   guarded.add(call);
                   return new ServerCall.Listener<>() {
                     @Override
-                    public void onMessage(String request) {
-                      passed.add(request);
+                    public void onMessage(PublishRequest request) {
+                      passed.add(request.getTopic());
                     }
                   };
                 });
 
-    requests.onMessage("first");
+    requests.onMessage(PublishRequest.newBuilder().setTopic("first").build());
     requests.onMessage(null);
-    requests.onMessage("third");
-    guarded.get(0).sendMessage("late response");
+    requests.onMessage(PublishRequest.newBuilder().setTopic("third").build());
+    guarded.get(0).sendMessage(PublishResponse.getDefaultInstance());
 
     assertThat(passed).containsExactly("first", "INVALID_ARGUMENT");
   }
 
-  private final class RecordedCall extends ServerCall<String, String> {
+  private final class RecordedCall extends ServerCall<PublishRequest, PublishResponse> {
     @Override
     public void request(int count) {}
 
@@ -48,8 +51,8 @@ class FaultBarrierTest {
     public void sendHeaders(Metadata headers) {}
 
     @Override
-    public void sendMessage(String response) {
-      passed.add(response);
+    public void sendMessage(PublishResponse response) {
+      passed.add("response");
     }
 
     @Override
@@ -63,8 +66,8 @@ class FaultBarrierTest {
     }
 
     @Override
-    public MethodDescriptor<String, String> getMethodDescriptor() {
-      throw new UnsupportedOperationException();
+    public MethodDescriptor<PublishRequest, PublishResponse> getMethodDescriptor() {
+      return ProducerServiceGrpc.getPublishMethod();
     }
   }
 }

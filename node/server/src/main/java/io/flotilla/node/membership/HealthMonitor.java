@@ -180,7 +180,11 @@ public final class HealthMonitor implements AutoCloseable {
     probes.forEach(LinkProbe::poll);
     router
         .conditions()
-        .roundTripsMs(probes.stream().flatMap(one -> one.roundTripMs().stream()).toList());
+        .roundTripMs(
+            probes.stream()
+                .flatMap(one -> one.roundTripMs().stream())
+                .min(Long::compare)
+                .orElse(0L));
     boolean suspect = probes.stream().anyMatch(LinkProbe::isSuspect);
     Map<Integer, Samples> lateMs = new HashMap<>();
     for (int i = 0; i < probes.size(); i++) {

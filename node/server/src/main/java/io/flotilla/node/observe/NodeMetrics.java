@@ -144,7 +144,7 @@ final class NodeMetrics {
           gauge(
               "flotilla_partitions_underreplicated",
               "Partitions that this node leads and that have a replica that is missing, silent for"
-                  + " two seconds, or more than 16 entries behind (64 if a node is distant).",
+                  + " two seconds, or more than 16 entries and half a second behind.",
               node -> node.replicas.get().underreplicated()),
           gauge(
               "flotilla_partitions_in_flight_bytes",

@@ -3,7 +3,6 @@ package io.flotilla.node.partition;
 import com.google.common.primitives.Longs;
 import com.sun.management.OperatingSystemMXBean;
 import io.flotilla.node.model.Time;
-import io.flotilla.node.raft.group.NodeConditions;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.WorkCommand;
 import java.lang.management.ManagementFactory;
@@ -134,10 +133,7 @@ final class CommitDelay {
     }
     long average = entryNanos / Math.max(1, entries);
     long network = TimeUnit.MILLISECONDS.toNanos(roundTripMs.getAsLong());
-    boolean distant =
-        entries > 0
-            && network >= TimeUnit.MILLISECONDS.toNanos(NodeConditions.DISTANT_MS)
-            && average < 2 * network;
+    boolean distant = entries > 0 && network >= 2 * GAP_NANOS_MIN && average < 2 * network;
     gapNanos =
         distant ? Longs.constrainToRange(average / PIPELINED_MAX, GAP_NANOS_MIN, NANOS_MAX) : 0;
     long inFlight = commandNanos / (now - periodEndNanos + PERIOD_NANOS); // Little's law

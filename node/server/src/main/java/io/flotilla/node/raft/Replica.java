@@ -51,9 +51,6 @@ public final class Replica {
 
   private static final long BEHIND_ENTRIES_MAX = 16;
 
-  /** What a busy group commits in half a second. It may be on its way to a distant follower. */
-  private static final long DISTANT_BEHIND_ENTRIES_MAX = 64;
-
   private static final int SILENT_TIMEOUTS_MAX = 4;
 
   private final RaftServer server;
@@ -63,7 +60,7 @@ public final class Replica {
   private final RaftConfig config;
   private final LeadershipTransfer transfer;
   private final ReplicaHealth health;
-  private final NodeConditions nodes;
+
   private volatile boolean quarantined;
 
   Replica(
@@ -72,7 +69,7 @@ public final class Replica {
       ClientId clientId,
       RaftConfig config,
       NodeConditions nodes) {
-    this.nodes = nodes;
+
     this.server = server;
     this.id = id;
     this.group = RaftGroupIds.fromRatis(id);
@@ -320,7 +317,10 @@ public final class Replica {
 
   /** How many entries a follower may lack, and still be nearly in sync. */
   public long behindEntriesMax() {
-    return nodes.hasDistantNode() ? DISTANT_BEHIND_ENTRIES_MAX : BEHIND_ENTRIES_MAX;
+    RaftServer.Division division = division();
+    return division != null && division.getStateMachine() instanceof StateMachineAdapter adapter
+        ? Math.max(BEHIND_ENTRIES_MAX, adapter.recent.count(System.nanoTime()))
+        : BEHIND_ENTRIES_MAX;
   }
 
   /**

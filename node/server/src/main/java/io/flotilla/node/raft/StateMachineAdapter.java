@@ -7,6 +7,7 @@ import io.flotilla.node.core.log.EventCopy;
 import io.flotilla.node.raft.disk.AppliedRow;
 import io.flotilla.node.raft.disk.PurgedFiles;
 import io.flotilla.node.raft.group.RaftListener;
+import io.flotilla.node.raft.group.RecentEntries;
 import io.flotilla.node.raft.history.LeaderTerms;
 import io.flotilla.node.raft.history.ReplicaTerms;
 import io.flotilla.node.store.CorruptStoreException;
@@ -57,6 +58,8 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaTerms
   /** Ratis does not expect a rebuild to fail at once. */
   private static final Executor SOON =
       CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS, Runnable::run);
+
+  final RecentEntries recent = new RecentEntries();
 
   private final long group;
   private final Store store;
@@ -144,6 +147,7 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaTerms
       proposals.applied(command, outcome);
     }
     proposals.reached(at.term());
+    recent.applied(System.nanoTime());
     evict(at.index());
     return CompletableFuture.completedFuture(Message.EMPTY);
   }

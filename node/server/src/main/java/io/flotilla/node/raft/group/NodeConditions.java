@@ -13,9 +13,6 @@ import org.jspecify.annotations.Nullable;
 /** How fit this node and the others are to lead, by their reports. Thread-safe; never blocks. */
 public final class NodeConditions {
 
-  /** From this round trip on, nodes count as distant, and small entries may be pipelined. */
-  public static final long DISTANT_MS = 16;
-
   private static final NodeHealth SILENT =
       NodeHealth.newBuilder().setCondition(Condition.CONDITION_SILENT).build();
 
@@ -24,7 +21,7 @@ public final class NodeConditions {
   private volatile Map<Integer, NodeHealth> others = Map.of();
   private volatile Map<Long, RaftGroupLeader> leaders = Map.of();
   private volatile long leadersNanos;
-  private volatile List<Long> roundTripsMs = List.of();
+  private volatile long roundTripMs;
 
   public NodeConditions(String peerId) {
     nodeId = NodeIdentity.nodeIdOf(peerId);
@@ -43,16 +40,11 @@ public final class NodeConditions {
 
   /** The round trip to the nearest of a few nodes, of other racks if possible; 0 if unknown. */
   public long roundTripMs() {
-    return roundTripsMs.stream().min(Long::compare).orElse(0L);
+    return roundTripMs;
   }
 
-  /** Whether any of those nodes is distant. */
-  public boolean hasDistantNode() {
-    return roundTripsMs.stream().anyMatch(ms -> ms >= DISTANT_MS);
-  }
-
-  public void roundTripsMs(List<Long> measured) {
-    roundTripsMs = measured;
+  public void roundTripMs(long measured) {
+    roundTripMs = measured;
   }
 
   public NodeHealth own() {

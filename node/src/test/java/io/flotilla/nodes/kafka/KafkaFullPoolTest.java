@@ -17,6 +17,8 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
@@ -157,5 +159,36 @@ class KafkaFullPoolTest {
     var describe = new DescribeGroupsRequestData().setGroups(List.of("g"));
     var group = client.call(6, describe, DescribeGroupsResponseData.class).groups().get(0);
     return group.members().size();
+  }
+
+  @Test
+  void aFetchSessionOfManyPartitionsGoesOnBesideLargeRequests() throws Exception {
+    try (KafkaCluster cluster = start(1);
+        Admin admin = cluster.admin()) {
+      admin.createTopics(List.of(new NewTopic("wide", 100, (short) 1))).all().get();
+      var topic = new FetchRequestData.FetchTopic().setTopic("wide");
+      for (int i = 0; i < 100; i++) {
+        topic
+            .partitions()
+            .add(new FetchRequestData.FetchPartition().setPartition(i).setPartitionMaxBytes(1_000));
+      }
+      RawClient client = connect(cluster.port(1));
+      var first = new FetchRequestData().setSessionEpoch(0).setTopics(List.of(topic));
+      int session = client.call(12, first, FetchResponseData.class).sessionId();
+      List<Holding> waiting = new ArrayList<>();
+      do {
+        waiting.add(0, cluster.nodes.budget(1).unlimited("anybody", () -> {}).hold(Pool.HEAP));
+      } while (waiting.get(0).addOrClose(20_000));
+
+      var next =
+          client.call(
+              12,
+              new FetchRequestData().setSessionId(session).setSessionEpoch(1),
+              FetchResponseData.class);
+
+      waiting.forEach(Holding::close);
+      assertThat(next.errorCode()).isZero();
+      assertThat(next.throttleTimeMs()).isZero();
+    }
   }
 }

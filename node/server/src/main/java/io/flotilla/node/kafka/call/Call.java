@@ -148,6 +148,16 @@ public final class Call extends HeldCall {
     }
   }
 
+  /**
+   * Charges many small objects like the parser does, so that they also fit beside large requests.
+   */
+  public void reserveInSteps(long bytes) {
+    long step = bytes <= RequestReader.SMALL_BYTES_MAX ? RequestReader.SMALL_STEP_BYTES : bytes;
+    for (long left = bytes; left > 0; left -= step) {
+      reserve(Math.min(left, step));
+    }
+  }
+
   /** Reads a structure within a field of the request, with the request's limits. */
   public ByteBufferAccessor reader(byte[] field) {
     return new RequestReader(ByteBuffer.wrap(field), this::reserve);

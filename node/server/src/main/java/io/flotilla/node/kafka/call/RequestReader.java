@@ -27,9 +27,9 @@ final class RequestReader extends ByteBufferAccessor {
   static final long OBJECT_BYTES_MAX = 34 << 20;
 
   /** Up to this sum, the steps are so small that the budget takes them beside large frames. */
-  private static final int SMALL_BYTES_MAX = 256 << 10;
+  static final int SMALL_BYTES_MAX = 256 << 10;
 
-  private static final int SMALL_STEP_BYTES = 8 << 10;
+  static final int SMALL_STEP_BYTES = 8 << 10;
   private static final int STEP_BYTES = 64 << 10;
 
   /** A request, and the name that its client gives itself. */

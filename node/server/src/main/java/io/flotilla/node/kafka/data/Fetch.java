@@ -56,7 +56,7 @@ public record Fetch(RecordReadApi reader) {
     List<Wanted> parts = session.id() == 0 ? listed : session.wanted();
     int continued = request.sessionEpoch() > 0 ? session.id() : 0;
     return CompletableFuture.completedFuture(unlistedBytes(parts, listed.size()))
-        .thenAccept(call::reserve)
+        .thenAccept(call::reserveInSteps)
         .thenCompose(
             reserved ->
                 call.admit(FetchRequest.getDescriptor(), Duration.ofMillis(request.maxWaitMs())))

@@ -116,14 +116,27 @@ final class Ledger {
         return true;
       }
       Share larger = muchLarger(full, leaf, pool, amount);
-      fits =
-          larger != null
-              && (!larger.caller.equals(leaf.caller)
-                  || (own && !(large && isModeratelyBusy(larger))))
-              && evict(larger, pool);
+      if (larger != null && larger.caller.equals(leaf.caller)) {
+        larger =
+            !own
+                ? null
+                : large && isModeratelyBusy(larger) ? stalledSibling(leaf, pool, amount) : larger;
+      }
+      fits = larger != null && evict(larger, pool);
     }
     rejections[pool.ordinal()]++;
     return false;
+  }
+
+  /** Like {@link #muchLarger}, among the caller's connections whose large requests have stalled. */
+  private @Nullable Share stalledSibling(Share leaf, Pool pool, long amount) {
+    ToLongFunction<Share> stalled =
+        one ->
+            one.largeChangeNanos == null || isModeratelyBusy(one)
+                ? 0
+                : ofClients(pool).applyAsLong(one);
+    Share largest = largestChild(Objects.requireNonNull(leaf.parent), stalled);
+    return stalled.applyAsLong(largest) > 2 * (held(leaf, pool) + amount) ? largest : null;
   }
 
   private boolean isModeratelyBusy(Share connection) {

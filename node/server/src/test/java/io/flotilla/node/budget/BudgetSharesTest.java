@@ -328,4 +328,14 @@ class BudgetSharesTest {
     assertThat(request.tryAdd(MIB)).isTrue();
     assertThat(disconnected).containsExactly("anna");
   }
+
+  @Test
+  void aBusyConnectionDoesNotShieldSmallerOnesThatHaveStalled() {
+    user("anna").hold(Pool.HEAP).add(25 * MIB);
+    now.addAndGet(10 * SECOND);
+    user("anna").hold(Pool.HEAP).add(35 * MIB);
+
+    assertThat(user("anna").hold(Pool.HEAP).tryAdd(MIB)).isTrue();
+    assertThat(budget.held(Pool.HEAP)).isEqualTo(36 * MIB);
+  }
 }

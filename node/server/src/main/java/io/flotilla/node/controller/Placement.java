@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>While nodes have few groups, a topic gets new groups, or reuses empty ones. After that it
  *       joins the groups with the fewest partitions. Each group in use makes its own Raft entries,
  *       so few groups are faster than many. Groups that are busy or large do not count, and are
- *       joined last. A topic that requests its own groups always gets new ones.
+ *       joined last while there are enough others. A topic that requests its own groups always gets
+ *       new ones.
  *   <li>Replicas go to the nodes that hold the fewest, and never two to one rack while another rack
  *       is free. The preferred leader is the node that is preferred for the fewest. Both are
  *       counted in partitions, not in groups.

@@ -56,6 +56,12 @@ final class GroupCommitter {
   /** That limit applies only if two topics have had commands within this time. */
   static final long CONTENDED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+  /**
+   * One batch can make any entry large. Ratis rejects proposals if too many bytes are in flight.
+   */
+  private static final long PIPELINED_BYTES_MAX =
+      (long) CommitDelay.PIPELINED_MAX * ENTRY_BYTES_MIN;
+
   /** Bytes that a partition may add to entries in each turn. */
   private static final int TURN_BYTES = 64 << 10;
 
@@ -124,6 +130,9 @@ final class GroupCommitter {
 
   @GuardedBy("this")
   private int inFlight;
+
+  @GuardedBy("this")
+  private long inFlightBytes;
 
   @GuardedBy("this")
   private boolean pumping;
@@ -279,6 +288,7 @@ final class GroupCommitter {
     }
     List<Pending> entry = take(bytesMax);
     inFlight++;
+    inFlightBytes += entry.stream().mapToLong(Pending::bytes).sum();
     lastProposalNanos = time.nanos();
     List<CompletableFuture<Void>> waiting = barriers;
     barriers = new ArrayList<>();
@@ -297,7 +307,9 @@ final class GroupCommitter {
     long waitNanos = queuedBytes < CommitDelay.BYTES_MAX ? delayEndNanos - now : 0;
     if (inFlight > 0) {
       long gapNanos = delay.pipeliningGapNanos();
-      if (gapNanos == 0 || inFlight >= CommitDelay.PIPELINED_MAX) {
+      if (gapNanos == 0
+          || inFlight >= CommitDelay.PIPELINED_MAX
+          || (inFlight >= entriesInFlightMax && inFlightBytes >= PIPELINED_BYTES_MAX)) {
         return false;
       }
       waitNanos = Math.max(waitNanos, lastProposalNanos + gapNanos - now);
@@ -368,15 +380,15 @@ final class GroupCommitter {
       Entry entry, long proposedNanos, @Nullable ByteString bytes, @Nullable Throwable fault) {
     long now = time.nanos();
     int siblings = entry.batches.stream().mapToInt(one -> CommitDelay.siblings(one.command)).sum();
+    long entryBytes = entry.batches.stream().mapToLong(Pending::bytes).sum();
     boolean more;
     synchronized (this) {
       inFlight--;
+      inFlightBytes -= entryBytes;
       more = !isEmpty();
     }
     if (fault == null) {
-      boolean small =
-          entry.batches.stream().mapToLong(Pending::bytes).sum() < CommitDelay.BYTES_MAX;
-      delay.applied(small ? siblings : 0, now - proposedNanos);
+      delay.applied(entryBytes < CommitDelay.BYTES_MAX ? siblings : 0, now - proposedNanos);
     }
     if (more) {
       timer.after(0, this::pump);

@@ -407,4 +407,16 @@ class GroupCommitterTest {
     log.get(0).applied();
     assertThat(responses.get(1)).isCompleted();
   }
+
+  @Test
+  void largeBatchesOfSeveralTopicsAreNotPipelinedLikeSmallOnes() {
+    roundTripMs = 60;
+    load(1, 100, 64);
+    committer.shared(true);
+    for (int i = 0; i < CommitDelay.PIPELINED_MAX; i++) {
+      append(new PartitionId(1 + i % 2, 0), 900_000);
+      pass(10);
+    }
+    assertThat(entries()).hasSize(5);
+  }
 }

@@ -217,7 +217,7 @@ public final class Compare {
         smoke
             ? peer.run(load.atMost(SMOKE_CLIENTS_MAX), 3, 3)
             : peer.run(
-                load, load.clients() > CROWD_MIN ? CROWD_WARM_SECONDS : seconds * 2 / 3, seconds);
+                load, load.clients() >= CROWD_MIN ? CROWD_WARM_SECONDS : seconds * 2 / 3, seconds);
     Commands.signal("-STOP", peer.pids());
     if (peer.pids().stream().anyMatch(pid -> ProcessHandle.of(pid).isEmpty())) {
       throw new IllegalStateException(

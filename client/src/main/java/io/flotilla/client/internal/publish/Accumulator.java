@@ -43,7 +43,7 @@ final class Accumulator {
     Batch batch = open == null ? new Batch(System.nanoTime()) : open;
     open = batch;
     context.counters().accepted.increment();
-    batch.add(event, timestamp, bodySize, future);
+    batch.add(event, timestamp, bodySize, limit, future);
     batch.reservedBytes += BatchingProducer.cost(bodySize);
     // No similar event fits. Once the batch is sealed, keyless events go to another partition.
     if (!batch.fits(itemSize, limit)) {

@@ -71,11 +71,13 @@ final class Batch {
     return futures.isEmpty() || (futures.size() < EVENTS_MAX && (long) size + itemSize <= limit);
   }
 
-  void add(Event event, long timestamp, int bodySize, CompletableFuture<Position> future) {
+  /** The array does not grow beyond the limit, because an uncompressed batch keeps all of it. */
+  void add(
+      Event event, long timestamp, int bodySize, int limit, CompletableFuture<Position> future) {
     byte[] target = unencoded();
     int itemSize = EventEncoder.itemSize(bodySize);
     if (target.length - size < itemSize) {
-      target = Arrays.copyOf(target, Math.max(size + itemSize, target.length * 2));
+      target = Arrays.copyOf(target, Math.max(size + itemSize, Math.min(limit, target.length * 2)));
       bytes = target;
     }
     EventEncoder.write(event, timestamp, bodySize, target, size);

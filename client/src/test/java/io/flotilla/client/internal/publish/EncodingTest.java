@@ -33,7 +33,12 @@ class EncodingTest {
   }
 
   private static void add(Batch batch, Event event, long timestamp) {
-    batch.add(event, timestamp, EventEncoder.bodySize(event, timestamp), new CompletableFuture<>());
+    batch.add(
+        event,
+        timestamp,
+        EventEncoder.bodySize(event, timestamp),
+        1 << 20,
+        new CompletableFuture<>());
   }
 
   @Test

@@ -14,7 +14,7 @@ class UnackedTest {
     Batch batch = new Batch(0);
     for (int i = 0; i < events; i++) {
       Event event = Event.of("v");
-      batch.add(event, 1, EventEncoder.bodySize(event, 1), new CompletableFuture<>());
+      batch.add(event, 1, EventEncoder.bodySize(event, 1), 1 << 20, new CompletableFuture<>());
     }
     unacked.number(batch);
     unacked.sentFirst(batch);

@@ -48,6 +48,8 @@ final class ScheduleSimulation {
     ACCEPTS_AN_OLD_ROUTE,
     FORGETS_AN_EARLY_CANCELLATION,
     FORGETS_TOO_SOON,
+    IGNORES_REVISIONS,
+    LETS_A_LATE_RETRY_REPLACE,
     USES_THE_LEADERS_CLOCK,
     REBUILDS_WITHOUT_THE_ROWS
   }
@@ -206,7 +208,10 @@ final class ScheduleSimulation {
     ByteString key = number % 2 == 0 ? null : ByteString.copyFromUtf8(name);
     ScheduledName hashed = new ScheduledName(key == null ? name : "id", key);
     List<Integer> known = counts.subList(0, Math.max(1, counts.size() - random.nextInt(2)));
-    ScheduleCommand.Builder command = ScheduleCommand.newBuilder().setName(hashed.hash());
+    ScheduleCommand.Builder command =
+        ScheduleCommand.newBuilder()
+            .setName(hashed.hash())
+            .setRevision(number % 3 == 0 ? random.nextInt(4) : 0);
     if (mutant != Mutant.ACCEPTS_AN_OLD_ROUTE) {
       command.getRouteBuilder().setPartitions(known.get(known.size() - 1));
     }
@@ -214,7 +219,10 @@ final class ScheduleSimulation {
       command.getRemoveBuilder();
     } else {
       Event event =
-          Event.newBuilder().setValue(ByteString.copyFromUtf8(name)).setTimestampUnixMs(1).build();
+          Event.newBuilder()
+              .setValue(ByteString.copyFromUtf8(name))
+              .setTimestampUnixMs(1 + command.getRevision())
+              .build();
       command
           .getAddBuilder()
           .setRequestHash(random.nextInt(8) == 0 ? 2 : 1)
@@ -243,11 +251,13 @@ final class ScheduleSimulation {
     AppendOutcome outcome =
         commit(
             partitions.get(0),
-            PartitionCommand.newBuilder().setSchedule(call).setAgreedTimeUnixMs(timeMs));
+            PartitionCommand.newBuilder()
+                .setSchedule(call.toBuilder().setRevision(revision(call)))
+                .setAgreedTimeUnixMs(timeMs));
     ScheduleOutcome answer = outcome.getSchedule();
     if (outcome.getError() != ErrorReason.ERROR_REASON_UNSPECIFIED) {
       assertThat(outcome.getError()).isEqualTo(ErrorReason.ERROR_REASON_SCHEDULE_ID_USED);
-      ledger.refused(message.name, call.getAdd().getRequestHash());
+      ledger.refused(message.name, call);
     } else if (answer.hasRow()) {
       ledger.answered(message.name, call, partitions.get(0), answer.getRow(), agreedMs);
     } else if (!answer.getStaleRoute() && partitions.size() > 1) {
@@ -256,6 +266,13 @@ final class ScheduleSimulation {
       var unknown = ScheduledRow.newBuilder().setStage(ScheduledStage.SCHEDULED_STAGE_UNKNOWN);
       ledger.answered(message.name, call, partitions.get(0), unknown.build(), agreedMs);
     }
+  }
+
+  private long revision(ScheduleCommand call) {
+    if (mutant == Mutant.LETS_A_LATE_RETRY_REPLACE && call.getRevision() > 0) {
+      return entries.size();
+    }
+    return mutant == Mutant.IGNORES_REVISIONS ? 0 : call.getRevision();
   }
 
   /** Returns whether there is more to do. */
@@ -283,7 +300,8 @@ final class ScheduleSimulation {
     long end = log.state().getNextOffset();
     for (StoredBatch batch : log.read(ends[partition], end, Integer.MAX_VALUE)) {
       Event event = BatchCodec.decode(batch.getBatch(), BatchLimits.defaults()).get(0);
-      ledger.appended(event.getValue().toStringUtf8(), partition, agreedMs);
+      ledger.appended(
+          event.getValue().toStringUtf8(), event.getTimestampUnixMs() - 1, partition, agreedMs);
     }
     ends[partition] = end;
     try {

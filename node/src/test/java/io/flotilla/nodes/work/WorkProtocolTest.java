@@ -31,6 +31,8 @@ import io.flotilla.proto.v1.TrimPartitionRequest;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -420,5 +422,38 @@ class WorkProtocolTest extends WorkFixture {
       publishKeyed("b1");
       assertThat(worker.next("b1").getTopic()).isEqualTo(later);
     }
+  }
+
+  @Test
+  void aLeaseExpiresWhileLongNacksKeepArriving() {
+    publishKeyed("lost");
+    worker(asking().setLeaseMs(2_000)).next("lost");
+    publish(1, topic, 0, Collections.nCopies(400, "failing").toArray(String[]::new));
+    AtomicBoolean redelivered = new AtomicBoolean();
+    Runnable failing =
+        () -> {
+          StubWorker worker =
+              worker(
+                  asking()
+                      .setMaxJobs(100)
+                      .setMaxAttempts(1_000)
+                      .setMinBackoffMs(1)
+                      .setMaxBackoffMs(1));
+          StubWorker.until(
+              () -> {
+                SettleRequest.Builder nacks = SettleRequest.newBuilder();
+                for (Job job : worker.receive().getJobsList()) {
+                  redelivered.compareAndSet(false, StubWorker.value(job).equals("lost"));
+                  nacks.addNackBuilder().setReceipt(job.getReceipt()).setReason("x".repeat(4_000));
+                }
+                worker.settle(nacks);
+                return redelivered.get();
+              });
+        };
+
+    Stream.generate(() -> CompletableFuture.runAsync(failing, task -> new Thread(task).start()))
+        .limit(4)
+        .toList()
+        .forEach(CompletableFuture::join);
   }
 }

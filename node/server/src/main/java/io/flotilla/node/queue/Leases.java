@@ -200,9 +200,13 @@ final class Leases {
     }
   }
 
-  /** Ends the leases whose time is over. No answer may be waiting. */
-  void expire(WorkStep step) {
-    if (clockMs < checkMs) {
+  long clockMs() {
+    return clockMs;
+  }
+
+  /** Ends the leases whose time was over at {@code untilMs}. No earlier answer may be waiting. */
+  void expire(long untilMs, WorkStep step) {
+    if (untilMs < checkMs) {
       return;
     }
     long next = Long.MAX_VALUE;
@@ -211,7 +215,7 @@ final class Leases {
       Lease lease = running.lease();
       if (step.isFull()) {
         return;
-      } else if (running.endMs() <= clockMs) {
+      } else if (running.endMs() <= untilMs) {
         String worker = workers.computeIfAbsent(lease.getWorker(), any -> step.rows.worker(lease));
         Attempts before = step.attempts(lease.getOffset());
         end(
@@ -223,6 +227,6 @@ final class Leases {
         next = Math.min(next, running.endMs());
       }
     }
-    checkMs = Math.max(next, clockMs + CHECK_MS_MIN);
+    checkMs = Math.max(next, untilMs + CHECK_MS_MIN);
   }
 }

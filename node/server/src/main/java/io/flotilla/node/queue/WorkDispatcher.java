@@ -60,6 +60,7 @@ public final class WorkDispatcher {
   private record Take(TakeJobsRequest request, Response<TakeJobsResponse> response) {}
 
   private record Answers(
+      long arrivedMs, // on the clock of the leases
       AnswerJobsRequest request,
       AnswerJobsResponse.Builder results,
       Response<AnswerJobsResponse> response) {}
@@ -107,11 +108,6 @@ public final class WorkDispatcher {
     this.scanner = new Scanner(log, events, keys, ready, leases);
   }
 
-  /** The heap that a dispatcher needs for the stored leases, whatever {@link WorkLog} allows. */
-  public static long leaseBytes(OffsetState row) {
-    return row.getWork().getLeasedEvents() * KeyQueues.HEAD_BYTES;
-  }
-
   /** The time that each lease has left. */
   public Map<Lease, Long> leasesLeftMs() {
     return row == null ? leftBeforeMs : leases.leftMs();
@@ -140,7 +136,7 @@ public final class WorkDispatcher {
     while (!answers.isEmpty() && answers.element().response.isDone()) {
       answers.remove();
     }
-    answers.add(new Answers(request, AnswerJobsResponse.newBuilder(), response));
+    answers.add(new Answers(leases.clockMs(), request, AnswerJobsResponse.newBuilder(), response));
   }
 
   /** The batches that {@link WorkLog#read} lacked are there. */
@@ -184,12 +180,10 @@ public final class WorkDispatcher {
     var source =
         new Grants.Source(partition.partition(), events, keys, ready, leases, signer(step));
     applyAnswers(source.signer(), step);
-    if (answers.isEmpty()) {
-      leases.expire(step);
-    }
+    leases.expire(answers.isEmpty() ? leases.clockMs() : answers.element().arrivedMs, step);
     serveTakes(source, step);
     events.endStep();
-    var unused = log.hasCapacityForKeys(keys.bytes());
+    log.requireCapacityForKeys(keys.bytes());
     boolean more = scansOn || events.isStepFull() || !answers.isEmpty() || !takes.isEmpty();
     wakeMs = more ? nowMs : nextTimer(step, serving);
     report(readyJobs(source, step));
@@ -218,6 +212,7 @@ public final class WorkDispatcher {
 
   /** Stored leases block their keys at once. */
   private void load(WorkStep step) {
+    log.requireCapacityForKeys(step.work.getLeasedEvents() * KeyQueues.HEAD_BYTES);
     row = step.row;
     proposedMs = step.nowMs - PROGRESS_MS;
     for (Lease lease : log.rows().leases(step.row)) {

@@ -46,7 +46,14 @@ public interface WorkLog {
   /** Asks for this much heap for keys and offsets, in total. A lower amount gives some back. */
   boolean hasCapacityForKeys(long bytes);
 
-  /** The same for decoded batches. */
+  /**
+   * Likewise, for heap that the dispatcher cannot do without, such as that of stored leases.
+   *
+   * @throws FlotillaException if there is none; the dispatcher must be discarded
+   */
+  void requireCapacityForKeys(long bytes);
+
+  /** Like {@link #hasCapacityForKeys}, for decoded batches. */
   boolean hasCapacityForEvents(long bytes);
 
   /** Counts an attempt whose end is stored, with the time since its delivery. */

@@ -2,6 +2,8 @@ package io.flotilla.node.broker.work;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
+import io.flotilla.node.broker.request.CallAccount;
+import io.flotilla.node.budget.Holding;
 import io.flotilla.task.Slots;
 import java.util.HashMap;
 import java.util.Map;
@@ -13,7 +15,10 @@ import java.util.Objects;
  * <p>A group with many failing keys could take all memory for keys, and keep it for hours. So each
  * dispatcher has a fair share: equal for each user, then for its groups, then for their partitions.
  * It may take more while there is room. If another one then cannot get its share, it must start
- * again. Thread-safe.
+ * again.
+ *
+ * <p>A dispatcher must load its stored leases even if there is no room, or they would never end. So
+ * whatever it needs and does not get here is charged to its user, like a call. Thread-safe.
  */
 final class DispatcherMemory {
   /** Every dispatcher may have this much for keys. The node that watches it is charged for it. */
@@ -34,8 +39,8 @@ final class DispatcherMemory {
     this.eventBytes = new Slots(eventBytesMax);
   }
 
-  Share share(String user, String group) {
-    return new Share(user, group);
+  Share share(String user, String group, Holding ofUser) {
+    return new Share(user, group, ofUser);
   }
 
   private static long units(long bytes) {
@@ -51,10 +56,13 @@ final class DispatcherMemory {
   final class Share {
     private final String user;
     private final String group;
+    private final Holding ofUser;
     private long keys;
+    private long keysOfUser;
     private long events;
 
-    private Share(String user, String group) {
+    private Share(String user, String group, Holding ofUser) {
+      this.ofUser = ofUser;
       this.user = user;
       this.group = group;
     }
@@ -74,6 +82,17 @@ final class DispatcherMemory {
         }
         return keys == wanted;
       }
+    }
+
+    /** Throws THROTTLED if the user has no room either. Less than a unit is not charged. */
+    void requireKeys(long bytes) {
+      long lacking = resizeKeys(bytes) ? 0 : units(bytes - OWN_KEY_BYTES) - keys - UNIT_BYTES;
+      if (lacking <= keysOfUser) {
+        ofUser.add(lacking - keysOfUser);
+      } else if (!ofUser.tryAdd(lacking - keysOfUser)) {
+        throw CallAccount.full();
+      }
+      keysOfUser = lacking;
     }
 
     private void setKeys(long bytes) {
@@ -113,6 +132,7 @@ final class DispatcherMemory {
 
     void close() {
       var unused = resizeKeys(0) && resizeEvents(0);
+      ofUser.close();
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.node.broker.work;
 
+import io.flotilla.node.budget.Holding;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.work.WorkRows;
 import io.flotilla.node.metrics.JobMeters;
@@ -28,13 +29,19 @@ final class ReplicaLog implements WorkLog {
   private final JobMeters.OfGroup meters;
   final DispatcherMemory.Share memory;
 
-  ReplicaLog(Dispatchers all, Partition partition, String group, String user, Runnable onLoaded) {
+  ReplicaLog(
+      Dispatchers all,
+      Partition partition,
+      String group,
+      String user,
+      Holding ofUser,
+      Runnable onLoaded) {
     this.partition = partition;
     this.group = group;
     this.reader = partition.open(0, Isolation.READ_COMMITTED, user);
     this.tail = partition.open(0, Isolation.READ_COMMITTED, user);
     this.onLoaded = onLoaded;
-    this.memory = all.memory.share(user, group);
+    this.memory = all.memory.share(user, group, ofUser);
     this.meters = all.meters.of(group);
     RaftGroupInfo raftGroup = all.node.router().group(partition.id());
     this.recoveries = raftGroup == null ? 0 : raftGroup.recoveries();
@@ -85,6 +92,11 @@ final class ReplicaLog implements WorkLog {
   @Override
   public boolean hasCapacityForKeys(long bytes) {
     return memory.resizeKeys(bytes);
+  }
+
+  @Override
+  public void requireCapacityForKeys(long bytes) {
+    memory.requireKeys(bytes);
   }
 
   @Override

@@ -10,7 +10,6 @@ import io.flotilla.node.broker.stream.CallThreads;
 import io.flotilla.node.broker.stream.CallThreads.Alarm;
 import io.flotilla.node.broker.stream.SerialExecutor;
 import io.flotilla.node.budget.Account;
-import io.flotilla.node.budget.Holding;
 import io.flotilla.node.budget.Pool;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Owners;
@@ -58,8 +57,6 @@ final class RunningDispatcher {
   private final ReplicaLog log;
   private final WorkDispatcher dispatcher;
   private final long term;
-  private final Holding leaseHeap;
-  private long leaseBytes = -1; // before the first step
 
   private Alarm alarm = () -> {};
   private long alarmMs = Long.MAX_VALUE;
@@ -77,9 +74,9 @@ final class RunningDispatcher {
     this.user = user;
     this.term = partition.term();
     this.account = all.node.account(user, this::evict);
-    this.leaseHeap = account.hold(Pool.HEAP);
+
     this.serial = new SerialExecutor(account, this::end, () -> {});
-    this.log = new ReplicaLog(all, partition, group, user, this::loaded);
+    this.log = new ReplicaLog(all, partition, group, user, account.hold(Pool.HEAP), this::loaded);
     byte[] secret = new byte[Receipt.KEY_BYTES];
     RANDOM.nextBytes(secret);
     this.dispatcher =
@@ -171,7 +168,6 @@ final class RunningDispatcher {
       permittedMs = nowMs;
       account.permitted();
     }
-    chargeLeases();
     WorkCommand command =
         dispatcher.step(nowMs, unixMs.getAsLong(), lagMs, all.serving.getAsBoolean());
     if (command != null) {
@@ -184,21 +180,6 @@ final class RunningDispatcher {
       if (dispatcher.awaitedOffset() >= 0) {
         log.await(dispatcher.awaitedOffset(), this::wake);
       }
-    }
-  }
-
-  /** Stored leases must be loaded even if the memory for keys is full. Then their user pays. */
-  private void chargeLeases() {
-    OffsetState row = leaseBytes == 0 ? null : log.row();
-    long needed = row == null ? 0 : WorkDispatcher.leaseBytes(row);
-    if (leaseBytes < 0) {
-      leaseBytes = log.hasCapacityForKeys(needed) ? 0 : needed;
-      if (leaseBytes > 0 && !leaseHeap.tryAdd(leaseBytes)) {
-        throw CallAccount.full();
-      }
-    } else if (needed < leaseBytes) {
-      leaseHeap.add(needed - leaseBytes);
-      leaseBytes = needed;
     }
   }
 
@@ -307,7 +288,7 @@ final class RunningDispatcher {
     dispatcher.close(ended);
     log.close();
     releaseSlot();
-    leaseHeap.close();
+
     account.close();
   }
 }

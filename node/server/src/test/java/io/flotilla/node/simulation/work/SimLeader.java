@@ -314,5 +314,8 @@ final class SimLeader {
     public boolean hasCapacityForEvents(long bytes) {
       return hasCapacityForKeys(bytes);
     }
+
+    @Override
+    public void requireCapacityForKeys(long bytes) {}
   }
 }

@@ -12,9 +12,10 @@ package io.flotilla.client;
  * }</pre>
  *
  * <p><b>Leases.</b> A worker has each event under a lease of 10 s, which it extends while the
- * handler runs. So if its process dies, others get its events 10 s later. If the cluster refuses an
- * extension, the handler is interrupted. Another worker may have the event by then. This worker
- * begins no other event of that key until the handler has ended.
+ * handler runs. So if its process dies, others get its events 10 s later. After slow calls it takes
+ * longer leases, of up to 2 minutes. If the cluster refuses an extension, the handler is
+ * interrupted. Another worker may have the event by then. This worker begins no other event of that
+ * key until the handler has ended.
  *
  * <p><b>Errors</b> have the classes that {@link EventReader} describes. When the connection is
  * lost, the worker connects to another server, and its handlers continue meanwhile.

@@ -12,6 +12,7 @@ import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.WorkOptions;
 import io.flotilla.client.Worker;
 import io.flotilla.cluster.harness.Await;
+import io.flotilla.cluster.harness.FaultProxy;
 import io.flotilla.cluster.harness.TestCluster;
 import java.time.Duration;
 import java.util.List;
@@ -132,6 +133,23 @@ class WorkerMishapsTest {
       finish.countDown();
       Await.until("all have ended", SOON, () -> done.get() == 30);
       assertThat(begun).hasValue(30);
+    }
+  }
+
+  @Test
+  void aWorkerGetsJobsThatTakeLongerToArriveThanItsUsualLease() {
+    try (TestCluster cluster = TestCluster.of(1).start();
+        FlotillaClient near = FlotillaClient.connect(cluster.servers());
+        FaultProxy line = FaultProxy.to(cluster.node(1).clientPort());
+        FlotillaClient far =
+            FlotillaClient.builder("127.0.0.1:" + line.port()).routeToLeaders(false).build()) {
+      cluster.createTopic("large", 1);
+      publish(near, "large", 2, i -> Event.of("key-" + i, "x".repeat(900_000)));
+      line.delay(Duration.ofMillis(200)); // For each 16 KB, so a job takes 11 s.
+
+      run(far, WorkOptions.of("far", "large").concurrency(1), event -> done.incrementAndGet());
+
+      Await.until("both have run", SOON, () -> done.get() == 2);
     }
   }
 }

@@ -7,6 +7,7 @@ import io.flotilla.client.ConsumerHealth;
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
+import io.flotilla.client.Handler;
 import io.flotilla.client.NackException;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ReceivedEvent;
@@ -27,6 +28,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
@@ -323,5 +325,29 @@ class WorkerTest extends ClusterFixture {
     assertThat(said).contains("--job-timeout is 500ms", "1 attempt failed");
     Path child = Path.of("/proc", said.lines().findFirst().orElseThrow(), "cwd");
     soon(() -> assertThat(Files.exists(child)).isFalse());
+  }
+
+  @Test
+  void aHandlerThatIgnoresItsInterruptTakesOnlyOneSlot() {
+    Semaphore stuck = new Semaphore(0);
+    publish("a1");
+    Handler<ReceivedEvent, ?> handler =
+        event -> {
+          if (note(event).equals("a1#1")) {
+            stuck.acquireUninterruptibly();
+          }
+        };
+    try (var running = new RunningWorker(client, options.concurrency(2), handler)) {
+      try {
+        soon(() -> assertThat(calls).hasSize(1));
+        cluster.flotilla(0, "group", "retry", group, topic, "0@0", "--end-lease");
+        soon(() -> assertThat(running.expired).containsExactly("a1"));
+        publish("b1");
+
+        soon(() -> assertThat(running.acknowledged).containsExactly("b1"));
+      } finally {
+        stuck.release();
+      }
+    }
   }
 }

@@ -28,17 +28,14 @@ import org.slf4j.LoggerFactory;
 final class Leases {
   private static final Logger LOG = LoggerFactory.getLogger(Leases.class);
 
-  /** The lease time. It is short, because others wait this long for the events of a dead worker. */
-  static final Duration TIME = Duration.ofSeconds(10);
-
   /** An event that has waited this long is released, so that another worker can begin it. */
   private static final long WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
   /** A handler that ignores the interrupt at its timeout keeps its key for this much longer. */
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** Later, a lease could expire before its first extension. */
-  private static final long BEGIN_NANOS_MAX = TIME.minusSeconds(2).toNanos();
+  /** With less time left, a lease could expire before its first extension. */
+  private static final long LEFT_NANOS_MIN = TimeUnit.SECONDS.toNanos(2);
 
   private record Key(String topic, int partition, ByteBuffer bytes) {}
 
@@ -52,16 +49,18 @@ final class Leases {
      */
     long renewedNanos;
 
+    private final long beginByNanos;
     private long sinceNanos; // of its delivery, and then of its begin
     private @Nullable Key key; // null: it has no order
     private @Nullable Thread thread; // while it runs
     private boolean timedOut;
     private boolean over; // answered or lost
 
-    Lease(String receipt, ReceivedEvent event, long askedNanos) {
+    Lease(String receipt, ReceivedEvent event, long askedNanos, Duration time) {
       this.receipt = receipt;
       this.event = event;
       this.renewedNanos = askedNanos;
+      this.beginByNanos = askedNanos + time.toNanos() - LEFT_NANOS_MIN;
     }
   }
 
@@ -71,6 +70,7 @@ final class Leases {
   private final Set<Lease> running = new LinkedHashSet<>();
   private final Set<Key> runningKeys = new HashSet<>();
   private boolean abandoned;
+  private int blocked; // waiting events whose keys were running at the last check
 
   /**
    * @param answers gets at most one answer for each lease
@@ -94,7 +94,7 @@ final class Leases {
   @Nullable Lease begin(long nowNanos) {
     for (Iterator<Lease> each = waiting.iterator(); each.hasNext(); ) {
       Lease lease = each.next();
-      if (nowNanos - lease.renewedNanos >= BEGIN_NANOS_MAX) {
+      if (nowNanos - lease.beginByNanos >= 0) {
         each.remove();
         answer(lease, Answer.RELEASE);
       } else if (lease.key == null || runningKeys.add(lease.key)) {
@@ -138,6 +138,7 @@ final class Leases {
     while (!waiting.isEmpty() && nowNanos - waiting.getFirst().sinceNanos >= WAIT_NANOS_MAX) {
       answer(waiting.removeFirst(), Answer.RELEASE);
     }
+    blocked = (int) waiting.stream().filter(lease -> runningKeys.contains(lease.key)).count();
     for (Lease lease : running) {
       long overNanos = nowNanos - lease.sinceNanos - options.timeout().toNanos();
       if (overNanos >= 0 && !lease.timedOut) {
@@ -200,6 +201,14 @@ final class Leases {
 
   int waiting() {
     return waiting.size();
+  }
+
+  /**
+   * The events that take a worker's room. One that waits for a stuck handler must not displace
+   * others.
+   */
+  int held() {
+    return running.size() + Math.max(0, waiting.size() - blocked);
   }
 
   int running() {

@@ -6,24 +6,29 @@ package io.flotilla.client.internal.work;
  */
 final class Prefetch {
   private static final int EVENTS_MAX = 4_000;
-  private static final long PERIOD_MS = 100;
+
   private static final long AHEAD_MS_MIN = 25;
-  private static final long AHEAD_MS_MAX = 200;
+  private static final long AHEAD_MS_MAX = 400;
+
+  /** Events come in batches, so the rate is a moving average over about this time. */
+  private static final double AVERAGE_MS = 400;
 
   /** A worker that finishes events this often gets one, though its share would round to none. */
   private static final long FAST_MS = 250;
 
   private long finishedMs = Long.MIN_VALUE;
   private boolean fast;
-  private long periodMs;
-  private int finished;
-  private int finishedBefore;
+  private double finished; // each event counts less as it ages
   private long leaseMs;
 
   void finished(long nowMs) {
     fast = finishedMs >= nowMs - FAST_MS;
+    finished = finishedLately(nowMs) + 1;
     finishedMs = nowMs;
-    finished++;
+  }
+
+  private double finishedLately(long nowMs) {
+    return finished == 0 ? 0 : finished * Math.exp((double) (finishedMs - nowMs) / AVERAGE_MS);
   }
 
   /** A request for events has taken this long. */
@@ -32,14 +37,9 @@ final class Prefetch {
   }
 
   int events(long nowMs) {
-    long periods = Math.floorDiv(nowMs, PERIOD_MS) - periodMs;
-    if (periods != 0) {
-      finishedBefore = periods == 1 ? finished : 0;
-      finished = 0;
-      periodMs += periods;
-    }
+
     long aheadMs = Math.min(AHEAD_MS_MAX, Math.max(AHEAD_MS_MIN, 2 * leaseMs));
-    long events = Math.min(EVENTS_MAX, Math.max(finished, finishedBefore) * aheadMs / PERIOD_MS);
+    double events = Math.min(EVENTS_MAX, finishedLately(nowMs) * (double) aheadMs / AVERAGE_MS);
     return (int) Math.max(events, fast && finishedMs >= nowMs - FAST_MS ? 1 : 0);
   }
 }

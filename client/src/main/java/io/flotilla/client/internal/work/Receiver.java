@@ -39,21 +39,28 @@ final class Receiver {
   /** After this time the server may hang, so another one is asked for the same events. */
   private static final long OVERDUE_NANOS = TimeUnit.MILLISECONDS.toNanos(WAIT_MS + 1_000);
 
-  private static final Duration CALL_MAX = Leases.TIME.minusSeconds(1);
   static final Duration STOPPING_MAX = Duration.ofSeconds(3);
 
-  private record Call(ServerRoute route, int count, long sentNanos) {}
+  private record Call(ServerRoute route, int count, long sentNanos, Duration lease) {
+    boolean isOverdue(long nowNanos) {
+      return nowNanos - sentNanos >= OVERDUE_NANOS + lease.minus(LeaseTime.USUAL).toNanos();
+    }
+  }
 
   private final WorkerCalls calls;
   private final Leases leases;
   private final Prefetch prefetch = new Prefetch();
+  private final LeaseTime leaseTime = new LeaseTime();
   private final ReceiveRequest.Builder request;
   private final List<Call> open = new ArrayList<>(); // oldest first
   private final List<Call> overdue = new ArrayList<>();
   private final Set<ServerRoute> stopping = new HashSet<>();
   private final Set<String> missing = new HashSet<>();
   private @Nullable FlotillaClientException failure;
-  private int lastCount; // 0: there are no events, or no server, and one call is enough
+
+  /** The events that a call may bring. 0: there are none, or calls are slow, so one is enough. */
+  private int expected;
+
   private int failures;
   private long succeededNanos = System.nanoTime();
   private long pausedUntilNanos = System.nanoTime();
@@ -69,7 +76,6 @@ final class Receiver {
             .setWorker(calls.name)
             .setStart(Wire.position(options.from()))
             .setUnordered(options.unordered())
-            .setLeaseMs((int) Leases.TIME.toMillis())
             .setMaxAttempts(options.maxAttempts())
             .setMinBackoffMs((int) options.minBackoff().toMillis())
             .setMaxBackoffMs((int) options.maxBackoff().toMillis())
@@ -90,9 +96,7 @@ final class Receiver {
 
   /** Starts the calls that are needed now. */
   void ask(long nowNanos) {
-    while (!open.isEmpty()
-        && nowNanos - open.get(0).sentNanos >= OVERDUE_NANOS
-        && overdue.size() < CALLS_MAX) {
+    while (!open.isEmpty() && open.get(0).isOverdue(nowNanos) && overdue.size() < CALLS_MAX) {
       calls.leave(open.get(0).route);
       overdue.add(open.remove(0));
     }
@@ -102,15 +106,13 @@ final class Receiver {
     int size =
         Math.min(
             JOBS_MAX,
-            lastCount == 0
+            expected == 0
                 ? wanted
-                : Math.max(
-                    (wanted + CALLS_MAX - 1) / CALLS_MAX, Math.min(2 * lastCount, wanted / 2)));
+                : Math.max((wanted + CALLS_MAX - 1) / CALLS_MAX, Math.min(expected, wanted / 2)));
     while (failure == null
         && nowNanos - pausedUntilNanos >= 0
-        && open.size() < (lastCount == 0 ? 1 : CALLS_MAX)) {
-      int free =
-          wanted - leases.waiting() - leases.running() - open.stream().mapToInt(Call::count).sum();
+        && open.size() < (expected == 0 ? 1 : CALLS_MAX)) {
+      int free = wanted - leases.held() - open.stream().mapToInt(Call::count).sum();
       if (free < (open.isEmpty() ? 1 : size)) {
         return;
       }
@@ -118,7 +120,8 @@ final class Receiver {
           new Call(
               calls.route(),
               Math.min(free, open.isEmpty() && free < 2 * size ? JOBS_MAX : size),
-              nowNanos));
+              nowNanos,
+              leaseTime.at(nowNanos)));
     }
   }
 
@@ -126,10 +129,15 @@ final class Receiver {
     open.add(call);
     boolean works =
         calls.problems.everSucceeded() && failures == 0; // If not, show soon that it does.
-    ReceiveRequest next = request.setMaxJobs(call.count).setWaitMs(works ? WAIT_MS : 1).build();
+    ReceiveRequest next =
+        request
+            .setMaxJobs(call.count)
+            .setLeaseMs((int) call.lease.toMillis())
+            .setWaitMs(works ? WAIT_MS : 1)
+            .build();
     calls.<ReceiveResponse>call(
         call.route,
-        CALL_MAX,
+        call.lease.minusSeconds(1),
         (stub, result) -> stub.receive(next, result),
         (response, notices) -> received(call, response, notices),
         error -> failed(call, error));
@@ -145,14 +153,20 @@ final class Receiver {
     }
     calls.problems.succeeded(request.getGroup());
     failures = 0;
-    lastCount = response.getJobsCount();
     long nowNanos = System.nanoTime();
     succeededNanos = nowNanos;
-    if (lastCount > 0) {
+    leaseTime.callEnded(call.sentNanos, nowNanos);
+    int count = response.getJobsCount();
+    // A response has a limit in bytes. Asking for more would take the room of a further call.
+    int next = count < call.count ? count : count + count / 4 + 1;
+    expected = nowNanos - call.sentNanos < OVERDUE_NANOS ? next : 0;
+    if (count > 0) {
       prefetch.leasedAfter(TimeUnit.NANOSECONDS.toMillis(nowNanos - call.sentNanos));
     }
     for (Job job : response.getJobsList()) {
-      leases.add(new Lease(job.getReceipt(), EventDecoder.leased(job), call.sentNanos), nowNanos);
+      leases.add(
+          new Lease(job.getReceipt(), EventDecoder.leased(job), call.sentNanos, call.lease),
+          nowNanos);
     }
     response.getMissingTopicsList().stream()
         .filter(one -> missing.add(one.getTopic()))
@@ -160,6 +174,7 @@ final class Receiver {
   }
 
   private void failed(Call call, CallError error) {
+    leaseTime.callEnded(call.sentNanos, System.nanoTime());
     if (!error.retryable() || call.sentNanos - succeededNanos >= 0) {
       calls.problems.failed(request.getGroup(), call.route, error, error.errorClass());
     }
@@ -167,7 +182,7 @@ final class Receiver {
       failure = error.toException();
     }
     if (!overdue.remove(call) && open.remove(call) && call.sentNanos - pausedUntilNanos >= 0) {
-      lastCount = 0;
+      expected = 0;
       pausedUntilNanos =
           System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(RetryPause.pauseMs(++failures, error));
       if (error.serverFault()) {

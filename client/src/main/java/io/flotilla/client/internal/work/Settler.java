@@ -139,7 +139,7 @@ final class Settler {
     one.nextNanos = nowNanos + Math.min(one.tries, 2) * PATIENCE_NANOS;
     calls.<SettleResponse>call(
         route,
-        Leases.TIME,
+        LeaseTime.USUAL,
         (stub, result) -> stub.settle(request.build(), result),
         (response, notices) -> {
           for (Lease lease : extended) {

@@ -28,7 +28,11 @@ class LeasesTest {
     byte[] key = receipt.substring(0, 1).getBytes(UTF_8);
     Instant time = Instant.EPOCH;
     Lease lease =
-        new Lease(receipt, new ReceivedEvent("t", 0, 0, time, time, key, null, List.of()), 0);
+        new Lease(
+            receipt,
+            new ReceivedEvent("t", 0, 0, time, time, key, null, List.of()),
+            0,
+            LeaseTime.USUAL);
     leases.add(lease, nanos);
     return lease;
   }
@@ -93,5 +97,26 @@ class LeasesTest {
     assertThat(leases.stuck(65 * SECOND)).isPresent();
     leases.end(stuck, Answer.ACK);
     assertThat(answers).containsExactly("a1 NACK");
+  }
+
+  @Test
+  void anEventThatWaitsForItsKeyTakesNoRoom() {
+    add("a1", 0);
+    add("a2", 0);
+    leases.begin(0);
+    leases.checkTimes(0);
+
+    assertThat(leases.held()).isEqualTo(1);
+  }
+
+  @Test
+  void aSlowCallAtMostDoublesTheLeaseTimeForAWhile() {
+    LeaseTime time = new LeaseTime();
+    time.callEnded(0, 5 * SECOND);
+    assertThat(time.at(5 * SECOND)).hasSeconds(10);
+
+    time.callEnded(5 * SECOND, 100 * SECOND);
+    assertThat(time.at(100 * SECOND)).hasSeconds(20);
+    assertThat(time.at(140 * SECOND)).hasSeconds(10);
   }
 }

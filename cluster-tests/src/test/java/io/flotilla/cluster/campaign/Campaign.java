@@ -264,6 +264,9 @@ final class Campaign {
       @Nullable JobLoad jobs,
       Stage stage) {
     load.awaitAcknowledged(demands.events(), SOON);
+    if (jobs != null) {
+      stage.afterEachRound(jobs::requireProgress);
+    }
     rounds.accept(stage);
     load.awaitAcknowledged(demands.events(), SOON);
     long healed = System.nanoTime();

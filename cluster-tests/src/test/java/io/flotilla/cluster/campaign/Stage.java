@@ -44,6 +44,7 @@ final class Stage {
   private final boolean calms;
   private final @Nullable TestBucket bucket;
   private int faults;
+  private Runnable afterRound = () -> {};
 
   /**
    * @param calms whether clients get a few seconds without faults after each round
@@ -142,6 +143,12 @@ final class Stage {
     } else {
       scenario.round(this);
     }
+    afterRound.run();
+  }
+
+  /** Sets a check that runs whenever a round's faults are healed. */
+  void afterEachRound(Runnable check) {
+    afterRound = check;
   }
 
   /** The fault lasts until the action has ended and a request has met it. */

@@ -34,7 +34,9 @@ public final class WorkCheck {
   /** Only later expiries count as failures. */
   private static final int LOSSES_WITHOUT_BLAME = 4;
 
-  /** No worker begins an event later than this after it was leased. */
+  /**
+   * A worker begins an event within this time of its lease, unless it has had slow calls before.
+   */
   private static final long DELIVERY_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
   private final WorkHistory history;
@@ -136,16 +138,20 @@ public final class WorkCheck {
         report(Invariant.WORK_IS_DONE, event, "was settled without an ack ");
       }
     }
-    long openUntil =
-        all.stream()
-            .mapToLong(run -> run.beganNanos() - DELIVERY_NANOS_MAX)
-            .max()
-            .orElse(Long.MIN_VALUE);
-    if (all.stream()
-        .filter(run -> run.isConfirmed(Answer.ACK))
-        .anyMatch(run -> Objects.requireNonNull(run.confirmedNanos()) < openUntil)) {
-      report(Invariant.ACK_IS_KEPT, event, "was leased after a confirmed ack");
+    for (Run acked : all) {
+      if (acked.isConfirmed(Answer.ACK)
+          && all.stream().anyMatch(run -> isLeasedAfter(acked, run))) {
+        report(Invariant.ACK_IS_KEPT, event, "was leased after a confirmed ack");
+      }
     }
+  }
+
+  /** Before a late ack, the event may have been leased again. */
+  private static boolean isLeasedAfter(Run acked, Run other) {
+    long confirmedNanos = Objects.requireNonNull(acked.confirmedNanos());
+    return confirmedNanos < acked.leasedUntilNanos()
+        ? other.attempt() > acked.attempt()
+        : confirmedNanos < other.beganNanos() - DELIVERY_NANOS_MAX;
   }
 
   private void checkParked(DeadLetter copy, List<Run> all) {

@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Histories made by hand. Times are seconds. Events have two attempts, and a backoff of 5 s. */
+/**
+ * Histories made by hand. Times are seconds. Events have two attempts, leases of 2 s, and a backoff
+ * of 5 s.
+ */
 class WorkCheckTest {
   private static final long SECOND = 1_000_000_000;
 
@@ -42,12 +45,31 @@ class WorkCheckTest {
 
   private void confirmed(Stored event, int attempt, long began, long ended, Answer answer) {
     long end = ended * SECOND;
-    runs.add(new Run("worker", event, attempt, began * SECOND, end, answer, end + 1, false));
+    runs.add(
+        new Run(
+            "worker",
+            event,
+            attempt,
+            began * SECOND,
+            (began + 2) * SECOND,
+            end,
+            answer,
+            end + 1,
+            false));
   }
 
   private void unconfirmed(Stored event, int attempt, long began, long ended, Answer answer) {
     runs.add(
-        new Run("worker", event, attempt, began * SECOND, ended * SECOND, answer, null, false));
+        new Run(
+            "worker",
+            event,
+            attempt,
+            began * SECOND,
+            (began + 2) * SECOND,
+            ended * SECOND,
+            answer,
+            null,
+            false));
   }
 
   /** The event "later" is due at 10, and is said to be published at offset 0. */
@@ -78,7 +100,7 @@ class WorkCheckTest {
     unconfirmed(first, 1, 0, 20, NACK);
     confirmed(first, 3, 2, 3, ACK);
     confirmed(event("a", "second"), 1, 4, 5, ACK);
-    confirmed(first, 2, 6, 7, ACK);
+    confirmed(first, 2, 6, 9, ACK);
 
     assertThat(broken()).isEmpty();
   }
@@ -108,7 +130,7 @@ class WorkCheckTest {
 
   @Test
   void anEventThatARejectedAckHasSettledIsFound() {
-    runs.add(new Run("worker", event("a", "late"), 1, 0, 1, ACK, null, true));
+    runs.add(new Run("worker", event("a", "late"), 1, 0, 0, 1, ACK, null, true));
 
     assertThat(broken()).containsExactly(WORK_IS_DONE);
   }
@@ -149,11 +171,12 @@ class WorkCheckTest {
     assertThat(broken()).containsExactly(ONE_LEASE_PER_KEY);
   }
 
-  @Test
-  void aDeliveryAfterAConfirmedAckIsFound() {
+  @ParameterizedTest
+  @CsvSource({"1, 2", "3, 14"})
+  void aDeliveryAfterAConfirmedAckIsFound(long acked, long again) {
     Stored event = event("a", "twice");
-    confirmed(event, 1, 0, 1, ACK);
-    confirmed(event, 2, 12, 13, ACK);
+    confirmed(event, 1, 0, acked, ACK);
+    confirmed(event, 2, again, again + 1, ACK);
 
     assertThat(broken()).containsExactly(ACK_IS_KEPT);
   }

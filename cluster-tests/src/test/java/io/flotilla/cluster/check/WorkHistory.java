@@ -47,6 +47,7 @@ public record WorkHistory(
   /**
    * A worker processed an event.
    *
+   * @param leasedUntilNanos its lease has not expired before this
    * @param endedNanos before it sent its answer
    * @param confirmedNanos when it learnt that the answer had succeeded; null if it never did
    * @param expired it was told that the lease had ended
@@ -56,6 +57,7 @@ public record WorkHistory(
       Stored event,
       int attempt,
       long beganNanos,
+      long leasedUntilNanos,
       long endedNanos,
       Answer answer,
       @Nullable Long confirmedNanos,

@@ -12,6 +12,7 @@ import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A worker on the generated stub that calls any node, and repeats no call. It answers some jobs
@@ -44,11 +45,16 @@ final class DoomedWorker extends Client {
   void step() {
     try {
       Map<String, Attempt> attempts = new HashMap<>();
+      long leasedUntilNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LEASE_MS - 10);
       for (Job job :
           anyWire().work().withDeadlineAfter(CALL_MAX).receive(request().build()).getJobsList()) {
         attempts.put(
             job.getReceipt(),
-            jobs.begin(NAME, JobLoad.stored(job.getReceived()), job.getDeliveryAttempt()));
+            jobs.begin(
+                NAME,
+                JobLoad.stored(job.getReceived()),
+                job.getDeliveryAttempt(),
+                leasedUntilNanos));
       }
       int fate = random.nextInt(UNLUCKY);
       if (!attempts.isEmpty() && fate > 0) {

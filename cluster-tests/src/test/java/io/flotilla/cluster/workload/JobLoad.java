@@ -2,8 +2,10 @@ package io.flotilla.cluster.workload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.GroupPartitionDescription;
+import io.flotilla.client.Producer;
 import io.flotilla.cluster.check.WorkHistory;
 import io.flotilla.cluster.check.WorkHistory.Answer;
 import io.flotilla.cluster.check.WorkHistory.DeadLetter;
@@ -13,6 +15,7 @@ import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.proto.types.v1.ReceivedEvent;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
@@ -20,12 +23,15 @@ import java.util.stream.Stream;
 
 /**
  * A light load of workers on a topic with keys, whose events are published or scheduled. Attempts
- * fail at random, and some events always do. Workers hang, leave and are killed. Confined to the
- * test's thread, except for the clients' own threads.
+ * fail at random, and some events always do. Some take seconds or minutes. Workers hang, leave and
+ * are killed. Confined to the test's thread, except for the clients' own threads.
  */
 public final class JobLoad implements AutoCloseable {
   private static final int PARTITIONS = 3;
   private static final Duration SETTLE_MAX = Duration.ofSeconds(60);
+
+  /** Less than a long job takes, and more than the lease of a job whose delivery was lost. */
+  private static final Duration BEGIN_MAX = Duration.ofSeconds(45);
 
   private final TestCluster cluster;
   private final Jobs jobs;
@@ -34,6 +40,8 @@ public final class JobLoad implements AutoCloseable {
   private final ScheduleWriter scheduler;
   private final DoomedWorker doomed;
   private final List<JavaWorker> workers;
+  private int probes;
+  private long longestWaitNanos;
 
   /** Creates the topic and its dead-letter topic, and starts the clients. */
   public JobLoad(TestCluster cluster, String topic, Duration tick, long seed) {
@@ -48,8 +56,8 @@ public final class JobLoad implements AutoCloseable {
     scheduler = new ScheduleWriter(cluster, topic, tick, random.nextLong());
     doomed = new DoomedWorker(cluster, jobs, random.nextLong());
     workers =
-        IntStream.rangeClosed(1, 3)
-            .mapToObj(n -> new JavaWorker(cluster, jobs, "worker " + n, n == 1, random.nextLong()))
+        Stream.of(JavaWorker.Kind.values())
+            .map(kind -> new JavaWorker(cluster, jobs, kind, random.nextLong()))
             .toList();
     clients().forEach(Client::start);
   }
@@ -58,8 +66,30 @@ public final class JobLoad implements AutoCloseable {
     return Stream.concat(Stream.of(scheduler, doomed), workers.stream());
   }
 
+  /** In a healed cluster, free workers soon begin a job with a new key in each partition. */
+  public void requireProgress() {
+    List<String> keys = new ArrayList<>();
+    int begunBefore = jobs.begunInJava.get();
+    try (Producer producer = client.producer()) {
+      for (int partition = 0; partition < PARTITIONS; partition++) {
+        String key = "probe-" + ++probes;
+        keys.add(key);
+        producer.publish(jobs.topic, partition, Event.of(key, key)).join();
+      }
+    }
+    long publishedNanos = System.nanoTime();
+    Await.untilNone(
+        "free workers begin ready jobs",
+        BEGIN_MAX,
+        () -> keys.stream().filter(key -> !jobs.begunKeys.contains(key)).toList());
+    longestWaitNanos = Math.max(longestWaitNanos, System.nanoTime() - publishedNanos);
+    Await.until(
+        "not only the stub gets jobs", BEGIN_MAX, () -> jobs.begunInJava.get() > begunBefore);
+  }
+
   /** Ends the load in a healed cluster, once all events are published and settled. */
   public void stop() {
+    jobs.ending.countDown();
     scheduler.stop();
     doomed.stop();
     writer.finish();
@@ -103,14 +133,17 @@ public final class JobLoad implements AutoCloseable {
     long cancelled = history.calls().stream().filter(c -> c.state() == State.CANCELLED).count();
     System.out.printf(
         "  work: %d events, %d runs (%d expired, %d killed), %d dead letters;"
-            + " %d calls to schedule or cancel (%d said CANCELLED)%n",
+            + " %d calls to schedule or cancel (%d said CANCELLED);"
+            + " %d probes after faults waited up to %.1f s%n",
         events.size(),
         history.runs().size(),
         history.runs().stream().filter(WorkHistory.Run::expired).count(),
         history.runs().stream().filter(run -> run.answer() == Answer.NONE).count(),
         dead.size(),
         history.calls().size(),
-        cancelled);
+        cancelled,
+        probes,
+        (double) longestWaitNanos / 1e9);
     assertThat(history.calls()).as("void").anyMatch(call -> call.state() == State.WAITING);
     assertThat(history.runs()).as("void").anyMatch(run -> run.answer() == Answer.NACK);
     return history;
@@ -154,6 +187,7 @@ public final class JobLoad implements AutoCloseable {
 
   @Override
   public void close() {
+    jobs.ending.countDown();
     writer.close();
     clients().forEach(Client::close);
     client.close();

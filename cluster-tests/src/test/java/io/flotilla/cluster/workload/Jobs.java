@@ -6,8 +6,12 @@ import io.flotilla.cluster.check.WorkHistory.Stored;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** What the workers of a {@link JobLoad} share: settings, failures and notes. Thread-safe. */
@@ -24,6 +28,12 @@ final class Jobs {
   final String topic;
   final String group;
   final String deadLetterTopic;
+  final Set<String> begunKeys = ConcurrentHashMap.newKeySet();
+  final AtomicInteger begunInJava = new AtomicInteger();
+
+  /** Ends the jobs that take minutes. */
+  final CountDownLatch ending = new CountDownLatch(1);
+
   private final Queue<Attempt> attempts = new ConcurrentLinkedQueue<>();
 
   /** The notes about a delivery. */
@@ -31,13 +41,15 @@ final class Jobs {
     private final String worker;
     private final Stored event;
     private final int number;
+    private final long leasedUntilNanos;
     private final long beganNanos = System.nanoTime();
     private volatile long endedNanos = beganNanos;
     private volatile Answer answer = Answer.NONE;
     private volatile @Nullable Long confirmedNanos;
     private volatile boolean expired;
 
-    private Attempt(String worker, Stored event, int number) {
+    private Attempt(String worker, Stored event, int number, long leasedUntilNanos) {
+      this.leasedUntilNanos = leasedUntilNanos;
       this.worker = worker;
       this.event = event;
       this.number = number;
@@ -64,7 +76,15 @@ final class Jobs {
 
     private Run run() {
       return new Run(
-          worker, event, number, beganNanos, endedNanos, answer, confirmedNanos, expired);
+          worker,
+          event,
+          number,
+          beganNanos,
+          leasedUntilNanos,
+          endedNanos,
+          answer,
+          confirmedNanos,
+          expired);
     }
   }
 
@@ -74,8 +94,9 @@ final class Jobs {
     this.deadLetterTopic = topic + "-dead";
   }
 
-  Attempt begin(String worker, Stored event, int number) {
-    Attempt attempt = new Attempt(worker, event, number);
+  Attempt begin(String worker, Stored event, int number, long leasedUntilNanos) {
+    begunKeys.add(event.key());
+    Attempt attempt = new Attempt(worker, event, number, leasedUntilNanos);
     attempts.add(attempt);
     return attempt;
   }

@@ -157,9 +157,12 @@ final class Receiver {
     succeededNanos = nowNanos;
     leaseTime.callEnded(call.sentNanos, nowNanos);
     int count = response.getJobsCount();
-    // A response has a limit in bytes. Asking for more would take the room of a further call.
-    int next = count < call.count ? count : count + count / 4 + 1;
-    expected = nowNanos - call.sentNanos < OVERDUE_NANOS ? next : 0;
+    // A response has a limit in bytes. Asking for much more would take the room of a further call.
+    int next =
+        count < call.count
+            ? Math.max(count + count / 8 + 1, expected / 2)
+            : Math.max(2 * count, expected);
+    expected = count > 0 && nowNanos - call.sentNanos < OVERDUE_NANOS ? next : 0;
     if (count > 0) {
       prefetch.leasedAfter(TimeUnit.NANOSECONDS.toMillis(nowNanos - call.sentNanos));
     }

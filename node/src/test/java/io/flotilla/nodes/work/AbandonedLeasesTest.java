@@ -25,7 +25,8 @@ class AbandonedLeasesTest extends ClusterFixture {
   private static final int UNATTENDED_MAX = 256;
 
   @Test
-  void theirLeasesHoldAlsoWithoutADispatcher() {
+  void theirLeasesHoldAlsoWithoutADispatcher() throws JMException {
+    int ofEarlierTests = dispatchers();
     Topic topic = create(PARTITIONS, 1).getTopic();
     for (int i = 0; i < PARTITIONS; i++) {
       publish(1, topic, i, "job");
@@ -46,7 +47,8 @@ class AbandonedLeasesTest extends ClusterFixture {
     await()
         .pollInterval(Duration.ofSeconds(2))
         .atMost(Duration.ofSeconds(20))
-        .untilAsserted(() -> assertThat(dispatchers()).isBetween(1, 3 * UNATTENDED_MAX));
+        .untilAsserted(
+            () -> assertThat(dispatchers()).isBetween(1, ofEarlierTests + 3 * UNATTENDED_MAX));
 
     try (StubWorker resumed = new StubWorker(cluster.channel(2), asking)) {
       assertThat(last.events().stream().map(resumed::ack)).containsOnly(WorkFixture.OK);

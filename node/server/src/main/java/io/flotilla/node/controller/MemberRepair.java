@@ -77,7 +77,7 @@ public final class MemberRepair implements AutoCloseable {
       return;
     }
     replica.stepDownWithoutMajority();
-    raft.members().giveUpIfSilent(group);
+    raft.members().checkJoining(group);
     MetadataImage now = image.get();
     RaftGroupInfo info = now.group(group);
     if (underWay.containsKey(group) || (info == null && group != RaftGroupIds.METADATA)) {

@@ -1,9 +1,11 @@
 package io.flotilla.node.raft;
 
+import com.google.common.collect.MapMaker;
 import io.flotilla.node.raft.group.PeerNameResolver;
 import io.flotilla.node.raft.group.RaftGroupUuids;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.ClientId;
@@ -24,6 +26,11 @@ public final class RaftMembership {
   private static final Logger LOG = LoggerFactory.getLogger(RaftMembership.class);
 
   private static final long SILENT_MS_MAX = 10_000;
+
+  private record Commit(long index, long nanos) {}
+
+  /** As of the last check. */
+  private final Map<RaftServer.Division, Commit> commits = new MapMaker().weakKeys().makeMap();
 
   private final RaftServer server;
   private final RaftGroupUuids ids;
@@ -80,10 +87,20 @@ public final class RaftMembership {
         group, now, now.stream().map(peer -> peer.equals(gone) ? successor : peer).toList());
   }
 
-  /** Fails a change whose new member has been silent for ten seconds. Call it regularly. */
-  public void giveUpIfSilent(long group) {
+  /**
+   * Helps a distant new member to join, and fails a change whose new member has been silent for ten
+   * seconds. Call it regularly.
+   */
+  public void checkJoining(long group) {
     try {
-      JoiningReplica.giveUpIfSilent(server.getDivision(ids.of(group)), SILENT_MS_MAX);
+      RaftServer.Division division = server.getDivision(ids.of(group));
+      JoiningReplica.giveUpIfSilent(division, SILENT_MS_MAX);
+      Commit now = new Commit(division.getRaftLog().getLastCommittedIndex(), System.nanoTime());
+      Commit last = commits.put(division, now);
+      if (last != null) {
+        JoiningReplica.adaptGap(
+            division, (int) ((now.index - last.index) * 1e9 / (now.nanos - last.nanos)));
+      }
     } catch (IOException e) {
       LOG.debug("replica is not open here raftGroup={}", group, e);
     }

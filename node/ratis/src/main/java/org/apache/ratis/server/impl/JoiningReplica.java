@@ -8,7 +8,21 @@ import org.apache.ratis.util.LifeCycle;
 /** Takes steps for a joining replica that Ratis would put off for ever. Thread-safe. */
 public final class JoiningReplica {
 
+  /** Entries that a new member may lack when it becomes a voter. They briefly delay commits. */
+  public static final int GAP_ENTRIES = 64;
+
   private JoiningReplica() {}
+
+  /**
+   * Lets a new member lack one second of entries. A distant one is always a round trip behind. With
+   * Ratis' fixed gap, it would never join a busy group.
+   */
+  public static void adaptGap(RaftServer.Division division, int entriesPerSecond) {
+    ((RaftServerImpl) division)
+        .getRole()
+        .getLeaderState()
+        .ifPresent(leader -> leader.stagingCatchupGap = Math.max(GAP_ENTRIES, entriesPerSecond));
+  }
 
   /**
    * Makes the replica a follower if it is still waiting to start. Returns whether it was.

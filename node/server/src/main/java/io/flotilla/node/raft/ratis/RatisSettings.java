@@ -12,6 +12,7 @@ import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.impl.JoiningReplica;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerTransportFilter;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
@@ -141,8 +142,7 @@ public final class RatisSettings {
     RaftServerConfigKeys.LeaderElection.setPreVote(p, true);
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
         p, TimeDuration.valueOf(10, TimeUnit.SECONDS));
-    // Entries that a new member may lack when it becomes a voter. They briefly delay commits.
-    RaftServerConfigKeys.setStagingCatchupGap(p, 64);
+    RaftServerConfigKeys.setStagingCatchupGap(p, JoiningReplica.GAP_ENTRIES);
     // Timers run late on a busy machine. A shorter delay still counts as an election timeout.
     RaftServerConfigKeys.setSleepDeviationThreshold(p, TimeDuration.valueOf(1, TimeUnit.SECONDS));
     // A longer pause closes the server. Set high, so that a suspended laptop can resume.

@@ -199,6 +199,7 @@ class KafkaDataRequestsTest {
           .isEqualTo(sequence);
     }
     assertThat(error(topic, numbered(id, 0, 0, ONE))).isEqualTo(Errors.DUPLICATE_SEQUENCE_NUMBER);
+    assertThat(error(topic, numbered(id, 0, 7, ONE))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     assertThat(error(topic, numbered(id, 0, 7, ONE)))
         .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
     assertThat(error(topic, numbered(id, 1, 0, ONE))).isEqualTo(Errors.NONE);
@@ -213,6 +214,7 @@ class KafkaDataRequestsTest {
     damaged.buffer().put(70, (byte) '?');
 
     assertThat(error(topic, damaged)).isEqualTo(Errors.CORRUPT_MESSAGE);
+    assertThat(error(topic, numbered(id, 0, 1, ONE))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     assertThat(error(topic, numbered(id, 0, 1, ONE)))
         .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
     assertThat(error(topic, numbered(id, 0, 0, ONE))).isEqualTo(Errors.NONE);
@@ -227,6 +229,21 @@ class KafkaDataRequestsTest {
 
     assertThat(send(client, topic, numbered(id, 0, 0, ONE)).baseOffset()).isZero();
     assertThat(send(client, topic, numbered(id, 0, 1, ONE)).baseOffset()).isOne();
+  }
+
+  @Test
+  void aGapThatARetryClosesIsNotReported() throws IOException {
+    long id = newProducer();
+    assertThat(error(topic, numbered(id, 0, 0, ONE))).isEqualTo(Errors.NONE);
+
+    for (int sequence : List.of(2, 3)) { // Batch 1 has failed during an election.
+      assertThat(error(topic, numbered(id, 0, sequence, ONE)))
+          .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+    for (int sequence : List.of(1, 2, 3)) {
+      assertThat(send(client, topic, numbered(id, 0, sequence, ONE)).baseOffset())
+          .isEqualTo(sequence);
+    }
   }
 
   @Test

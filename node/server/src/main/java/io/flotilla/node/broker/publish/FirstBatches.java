@@ -26,16 +26,20 @@ final class FirstBatches {
   enum Lower {
     NO,
     /**
-     * It may be on its way to a former leader, or have found no capacity here. Clients repeat their
-     * lowest open batch first, so a second attempt shows that there is none.
+     * It may be on its way to a former leader, or have failed here. Clients repeat their lowest
+     * open batch first, so a second attempt shows that there is none.
      */
-    ELSEWHERE,
-    HERE
+    MAYBE,
+    /** It has failed here, and the client repeats a later batch instead. */
+    GIVEN_UP
   }
 
   private record Key(PartitionId partition, long producerId, int epoch) {}
 
-  private record Unacknowledged(int sequence, long sentNanos) {}
+  /**
+   * @param next the first higher sequence that was sent since; -1 = none
+   */
+  private record Unacknowledged(int sequence, long sentNanos, int next) {}
 
   private final Time time;
 
@@ -59,17 +63,20 @@ final class FirstBatches {
     int sequence = batch.firstSequence();
     Unacknowledged earlier = lowest.get(key);
     int distance = earlier == null ? 0 : (sequence - earlier.sequence) & Integer.MAX_VALUE;
-    if (distance > 0 && distance < HALF_RANGE) {
-      return Lower.HERE;
+    if (earlier != null && distance > 0 && distance < HALF_RANGE) {
+      if (earlier.next < 0) {
+        lowest.put(key, new Unacknowledged(earlier.sequence, earlier.sentNanos, sequence));
+      }
+      return earlier.next == sequence ? Lower.GIVEN_UP : Lower.MAYBE;
     }
     lowest.remove(key);
     if (lowest.size() < TRACKED_MAX) {
-      lowest.put(key, new Unacknowledged(sequence, now));
+      lowest.put(key, new Unacknowledged(sequence, now, -1));
     }
     if (sequence == 0) {
       return Lower.NO;
     }
-    return earlier != null && distance == 0 ? Lower.NO : Lower.ELSEWHERE;
+    return earlier != null && distance == 0 ? Lower.NO : Lower.MAYBE;
   }
 
   /** The partition knows the producer now. */

@@ -86,13 +86,15 @@ final class RecordAppend {
                 });
   }
 
-  /** The partition may just have forgotten the producer. A gap would be fatal for librdkafka. */
+  /**
+   * Reports a gap only if no retry can close it. After a gap, librdkafka either fails, or takes a
+   * new epoch for all partitions. Its open batches are then stored twice (its issue 4953).
+   */
   private FlotillaException forClient(FlotillaException why) {
-    return lower == FirstBatches.Lower.ELSEWHERE
+    return lower == FirstBatches.Lower.MAYBE
             && why.reason() == ErrorReason.ERROR_REASON_SEQUENCE_GAP
-            && "0".equals(why.metadata().get("expected_sequence"))
         ? FlotillaException.notLeader(
-            "the partition does not know this producer yet: send its oldest open batch again", null)
+            "an earlier batch may be missing: send the oldest open batch again", null)
         : why;
   }
 

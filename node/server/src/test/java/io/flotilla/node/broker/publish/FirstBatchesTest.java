@@ -31,33 +31,34 @@ class FirstBatchesTest {
   @Test
   void aBatchFollowsALowerOneUntilOneIsAcknowledgedOrItIsOld() {
     assertThat(List.of(attempt(1, Integer.MAX_VALUE), attempt(1, 3), attempt(2, 3)))
-        .containsExactly(Lower.ELSEWHERE, Lower.HERE, Lower.ELSEWHERE);
+        .containsExactly(Lower.MAYBE, Lower.MAYBE, Lower.MAYBE);
 
     batches.acknowledged(PARTITION, batch(1, Integer.MAX_VALUE));
-    assertThat(List.of(attempt(1, 5), attempt(2, 5))).containsExactly(Lower.ELSEWHERE, Lower.HERE);
-
+    assertThat(List.of(attempt(1, 5), attempt(1, 5))).containsExactly(Lower.MAYBE, Lower.NO);
+    assertThat(List.of(attempt(2, 5), attempt(2, 6), attempt(2, 5)))
+        .containsExactly(Lower.MAYBE, Lower.MAYBE, Lower.GIVEN_UP);
     time.pass(Duration.ofMinutes(3));
-    assertThat(attempt(2, 5)).isEqualTo(Lower.ELSEWHERE);
+    assertThat(List.of(attempt(2, 5), attempt(2, 5))).containsExactly(Lower.MAYBE, Lower.NO);
   }
 
   @Test
   void onlySequenceZeroOrARepeatedBatchMayBeFirst() {
     assertThat(List.of(attempt(1, 0), attempt(2, 7), attempt(2, 4), attempt(2, 4)))
-        .containsExactly(Lower.NO, Lower.ELSEWHERE, Lower.ELSEWHERE, Lower.NO);
+        .containsExactly(Lower.NO, Lower.MAYBE, Lower.MAYBE, Lower.NO);
   }
 
   @Test
   void beyondTheLimitAForgottenProducerRetriesUntilThereIsRoom() {
     for (int id = 1; id <= FirstBatches.TRACKED_MAX; id++) {
-      assertThat(attempt(id, 7)).isEqualTo(Lower.ELSEWHERE);
+      assertThat(attempt(id, 7)).isEqualTo(Lower.MAYBE);
     }
     assertThat(List.of(attempt(9_999, 0), attempt(9_999, 1), attempt(9_999, 1)))
-        .containsExactly(Lower.NO, Lower.ELSEWHERE, Lower.ELSEWHERE);
+        .containsExactly(Lower.NO, Lower.MAYBE, Lower.MAYBE);
 
     assertThat(attempt(1, 7)).isEqualTo(Lower.NO);
     batches.acknowledged(PARTITION, batch(1, 7));
 
     assertThat(List.of(attempt(8_888, 4), attempt(8_888, 5), attempt(8_888, 4)))
-        .containsExactly(Lower.ELSEWHERE, Lower.HERE, Lower.NO);
+        .containsExactly(Lower.MAYBE, Lower.MAYBE, Lower.NO);
   }
 }

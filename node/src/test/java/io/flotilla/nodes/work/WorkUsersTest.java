@@ -15,6 +15,8 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
+import io.flotilla.proto.v1.CommitOffsetsRequest;
+import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.Job;
 import io.flotilla.proto.v1.JobFilter;
 import io.flotilla.proto.v1.ListJobsRequest;
@@ -226,5 +228,20 @@ class WorkUsersTest {
         assertThat(failing(nodes.adminToken(), "jobs")).hasSize(1);
       }
     }
+  }
+
+  @Test
+  void aUserWhoMayOnlyReadAGroupDoesNotLockOutItsCommitters() {
+    fill("ledger", 1);
+    var commit = CommitOffsetsRequest.newBuilder().setGroup("audits");
+    commit.addOffsetsBuilder().setTopic("ledger").setOffset(1);
+    var owner =
+        SecuredNodes.with(
+            nodes.adminToken(), GroupConsumerServiceGrpc.newBlockingStub(nodes.channel(1)));
+    assertThat(owner.commitOffsets(commit.build()).getResults(0).hasFailure()).isFalse();
+
+    assertThatThrownBy(worker(user("audits"), asking("audits"))::receive)
+        .hasMessageContaining("is a consumer group");
+    assertThat(owner.commitOffsets(commit.build()).getResults(0).hasFailure()).isFalse();
   }
 }

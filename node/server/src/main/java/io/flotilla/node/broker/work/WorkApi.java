@@ -15,6 +15,8 @@ import io.flotilla.proto.internal.v1.ReportedWorker;
 import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.state.v1.WorkKind;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.v1.ListJobsRequest;
 import io.flotilla.proto.v1.ListJobsResponse;
 import io.flotilla.proto.v1.PauseGroupRequest;
@@ -84,6 +86,10 @@ public final class WorkApi {
     var subject =
         subject(request.getGroup(), context)
             .addAllTopics(new TreeSet<>(request.getTopicsList()))
+            .setMayDelete(
+                context
+                    .caller()
+                    .may(Operation.OPERATION_DELETE, Resource.RESOURCE_GROUP, request.getGroup()))
             .setUnordered(request.getUnordered());
     ReceiveQueue queue = queue(subject, context);
     queue.add(

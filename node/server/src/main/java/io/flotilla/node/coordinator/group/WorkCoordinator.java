@@ -84,6 +84,9 @@ final class WorkCoordinator {
     }
     shard.metadata().requireNoStandby();
     WorkGroups.requireOrder(state, request.getUnordered());
+    if (shard.image(request.getGroup()) != null && state.getTopicsCount() == 0) {
+      WorkGroups.requireRelated(state, request.getTopicsList(), request.getMayDelete());
+    }
     Set<Integer> known = ids(state.getLeftList());
     List<GroupTopic> unknown =
         topics.stream()

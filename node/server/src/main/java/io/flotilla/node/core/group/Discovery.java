@@ -37,11 +37,15 @@ public final class Discovery {
   static ConsumerGroupState subscribe(ConsumerGroupState group, JoinMember join) {
     int newest =
         join.getKnownTopicsList().stream().mapToInt(GroupTopic::getTopicId).max().orElse(0);
+    long owner = join.hasWork() ? join.getOwner() : 0;
     SortedMap<String, GroupSubscription> all = new TreeMap<>();
     group.getSubscriptionsList().forEach(one -> all.put(one.getPattern(), one));
     for (String pattern : join.getTopicsList()) {
       var fresh = GroupSubscription.newBuilder().setPattern(pattern).setFirstNewTopicId(newest + 1);
-      all.merge(pattern, fresh.build(), (old, any) -> old.toBuilder().clearLeftUnixMs().build());
+      all.merge(
+          pattern,
+          fresh.setOwner(owner).build(),
+          (old, any) -> old.toBuilder().clearLeftUnixMs().build());
     }
     long present = all.values().stream().filter(one -> one.getLeftUnixMs() == 0).count();
     if (present > GroupLimits.SUBSCRIPTIONS_KEPT) {
@@ -50,9 +54,14 @@ public final class Discovery {
               + " different names and patterns; the limit is "
               + GroupLimits.SUBSCRIPTIONS_KEPT);
     }
+    // Workers are no members, so their subscriptions count as ended. A user pushes out its own
+    // first.
+    Comparator<GroupSubscription> order =
+        Comparator.comparing((GroupSubscription one) -> one.getLeftUnixMs() == 0)
+            .thenComparing(one -> one.getOwner() != owner)
+            .thenComparingLong(Discovery::endMs);
     while (all.size() > GroupLimits.SUBSCRIPTIONS_KEPT) {
-      all.remove(
-          Collections.min(all.values(), Comparator.comparingLong(Discovery::endMs)).getPattern());
+      all.remove(Collections.min(all.values(), order).getPattern());
     }
     return with(group, all.values());
   }

@@ -2,8 +2,10 @@ package io.flotilla.node.core.group;
 
 import io.flotilla.node.model.GroupKinds;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
+import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.state.v1.WorkKind;
+import java.util.List;
 
 /**
  * The kind of a group. An empty consumer group becomes a work group when a worker calls. Only its
@@ -26,6 +28,24 @@ public final class WorkGroups {
           ("work group \"%s\" was created %s order per key, and this worker asks for the opposite:"
                   + " change the worker, or choose another name")
               .formatted(group.getName(), unordered ? "with" : "without"));
+    }
+  }
+
+  /**
+   * Rejects workers that share no topic with a consumer group. They would lock out its consumers. A
+   * group that only commits lists no topics; then it takes the permission to delete it.
+   */
+  public static void requireRelated(
+      ConsumerGroupState group, List<String> patterns, boolean mayDelete) {
+    List<String> topics = group.getLeftList().stream().map(GroupTopic::getName).toList();
+    if (!group.hasWork()
+        && !(topics.isEmpty() && mayDelete)
+        && patterns.stream()
+            .map(TopicPattern::new)
+            .noneMatch(one -> topics.stream().anyMatch(one::matches))) {
+      throw GroupKinds.conflict(
+          "\"%s\" is a consumer group, and is not known to read these topics: choose another name"
+              .formatted(group.getName()));
     }
   }
 

@@ -3,6 +3,8 @@ package io.flotilla.node.core.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.proto.state.v1.GroupTopic;
+import io.flotilla.proto.state.v1.JoinMember;
+import io.flotilla.proto.state.v1.WorkKind;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -81,5 +83,17 @@ class DiscoveryTest {
     }
     groups.topic("t2", 1).topic("t3", 1);
     assertThat(discoveredAfterJoin("t*")).containsExactly("t3");
+  }
+
+  @Test
+  void aUsersWorkersDoNotPushOutTheSubscriptionOfAnotherUser() {
+    for (int i = 0; i <= GroupLimits.SUBSCRIPTIONS_KEPT; i++) {
+      groups.timeMs++;
+      var workers = JoinMember.newBuilder().setWork(WorkKind.getDefaultInstance());
+      groups.apply(Groups.join(workers.setOwner(i == 0 ? 1 : 2).addTopics("t" + (i + 2))));
+    }
+
+    assertThat(Discovery.isNew(groups.image().state(), 2, "t2")).isTrue();
+    assertThat(Discovery.isNew(groups.image().state(), 3, "t3")).isFalse();
   }
 }

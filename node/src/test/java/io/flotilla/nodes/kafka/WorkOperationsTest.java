@@ -284,4 +284,22 @@ class WorkOperationsTest {
       assertThat(heartbeat.errorMessage()).contains("is a work group");
     }
   }
+
+  @Test
+  void eventsAreReadyInAPartitionThatNoWorkerHasSeen() {
+    try (StubWorker worker =
+        new StubWorker(
+            cluster.nodes.channel(1),
+            ReceiveRequest.newBuilder().setGroup("scaled").addTopics("scaled"))) {
+      worker.receive();
+    }
+    run(0, "topic create scaled");
+    run(0, "publish scaled --value job");
+
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(get("/metrics"))
+                    .containsPattern("flotilla_work_ready_events\\{[^}]*\"scaled\"[^}]*} 1\\b"));
+  }
 }

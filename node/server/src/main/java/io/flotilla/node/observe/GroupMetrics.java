@@ -7,6 +7,7 @@ import io.flotilla.node.metrics.SeriesByLabel;
 import io.flotilla.node.metrics.TrafficMeters;
 import io.flotilla.node.model.Lag;
 import io.flotilla.node.model.Time;
+import io.flotilla.proto.state.v1.ConsumerGroupState;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -147,13 +148,20 @@ final class GroupMetrics {
               boolean own = count.size() < groupsMax;
               String label = own ? image.state().getName() : TrafficMeters.OTHER;
               count.merge(label, (double) sizes.getOrDefault(image, 0), Double::sum);
-              if (own && image.state().hasWork()) {
-                pauses.put(label, image.state().getPaused() ? 1.0 : 0.0);
-              }
+
               if (own) {
                 generations.put(label, (double) image.state().getGeneration());
               }
             });
+    images.stream()
+        .map(GroupImage::state)
+        .filter(ConsumerGroupState::hasWork)
+        .sorted(
+            Comparator.comparing(ConsumerGroupState::getPaused)
+                .reversed()
+                .thenComparing(ConsumerGroupState::getName))
+        .limit(groupsMax)
+        .forEach(group -> pauses.put(group.getName(), group.getPaused() ? 1.0 : 0.0));
     members.set(count);
     paused.set(pauses);
     rebalances.set(generations);

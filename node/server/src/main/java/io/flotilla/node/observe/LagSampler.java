@@ -1,5 +1,6 @@
 package io.flotilla.node.observe;
 
+import io.flotilla.node.broker.group.UnclaimedLag;
 import io.flotilla.node.core.work.WorkRows;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Lag;
@@ -8,6 +9,7 @@ import io.flotilla.node.model.Time;
 import io.flotilla.node.partition.OffsetProposer.Waiting;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.proto.state.v1.OffsetState;
+import io.flotilla.proto.state.v1.WorkState;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -45,7 +47,7 @@ final class LagSampler {
   private record Oldest(long stamp, Waiting waiting, long turn, long seenMs) {}
 
   private final Supplier<Collection<Partition>> partitions;
-  private final Supplier<Map<String, Lag>> unclaimed;
+  private final UnclaimedLag unclaimed;
   private final IntToLongFunction retentionMs;
   private final Time time;
   private Map<Key, Oldest> oldest = new HashMap<>();
@@ -63,7 +65,7 @@ final class LagSampler {
    */
   LagSampler(
       Supplier<Collection<Partition>> partitions,
-      Supplier<Map<String, Lag>> unclaimed,
+      UnclaimedLag unclaimed,
       IntToLongFunction retentionMs,
       Time time) {
     this.retentionMs = retentionMs;
@@ -95,8 +97,16 @@ final class LagSampler {
   }
 
   private void sample() {
-    Map<String, Lag> sums = new HashMap<>(unclaimed.get());
+    Map<String, Lag> sums = new HashMap<>();
     Map<String, WorkSample> counts = new HashMap<>();
+    unclaimed.forEach(
+        (group, lag) -> {
+          sums.put(group.getName(), lag);
+          if (group.hasWork()) {
+            counts.put(
+                group.getName(), WorkSample.of(WorkState.getDefaultInstance(), lag.events(), 0));
+          }
+        });
     Map<Key, Oldest> known = new HashMap<>();
     reads = 0;
     for (Partition partition : partitions.get()) {

@@ -69,10 +69,7 @@ public final class MetricsSetup implements AutoCloseable {
     partitions = new PartitionSeries(of);
     LagSampler lags =
         new LagSampler(
-            of.partitions()::partitions,
-            of.unclaimedLag()::lags,
-            id -> retentionMs(of, id),
-            Time.SYSTEM);
+            of.partitions()::partitions, of.unclaimedLag(), id -> retentionMs(of, id), Time.SYSTEM);
     int groupsMax = of.config().metrics().groupsMax();
     WorkMetrics.register(meters, groupsMax, lags);
     var unused =

@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 
 /**
  * Samples, for the metrics, the lag in partitions that appeared while a consumer group had no
@@ -53,10 +54,14 @@ public final class UnclaimedLag implements AutoCloseable {
     thread.repeat(PAUSE, PAUSE, this::sampleSome);
   }
 
-  /** The last samples, by consumer group. */
-  public Map<String, Lag> lags() {
-    lags.keySet().retainAll(emptyGroups().keySet());
-    return Map.copyOf(lags);
+  /** Visits the last sample of each group. */
+  public void forEach(BiConsumer<ConsumerGroupState, Lag> visitor) {
+    for (ConsumerGroupState group : emptyGroups().values()) {
+      Lag lag = lags.get(group.getName());
+      if (lag != null) {
+        visitor.accept(group, lag);
+      }
+    }
   }
 
   private NavigableMap<String, ConsumerGroupState> emptyGroups() {

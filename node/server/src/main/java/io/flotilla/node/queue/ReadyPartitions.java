@@ -113,6 +113,12 @@ public final class ReadyPartitions {
     rotation.remove(sources.remove(partitionId));
   }
 
+  /** The size of the largest job in a partition's last response; 0 if it is not known. */
+  public int jobBytes(long partitionId) {
+    Source source = sources.get(partitionId);
+    return source == null ? 0 : source.jobBytes;
+  }
+
   /** Whether no leader reports anything. */
   public boolean isEmpty() {
     return rotation.isEmpty();

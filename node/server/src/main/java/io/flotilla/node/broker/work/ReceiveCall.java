@@ -2,6 +2,7 @@ package io.flotilla.node.broker.work;
 
 import com.google.common.collect.Lists;
 import io.flotilla.node.broker.member.MissingTopics;
+import io.flotilla.node.broker.read.ReaderPermit;
 import io.flotilla.node.broker.request.CallAccount;
 import io.flotilla.node.broker.request.EventTraces;
 import io.flotilla.node.broker.request.RequestContext;
@@ -42,8 +43,11 @@ final class ReceiveCall {
   /** The time that is left for a leader's response. */
   private static final long DEADLINE_MARGIN_MS = 2_000;
 
-  /** How long even a call that does not wait for jobs waits for their memory. */
-  private static final long ROOM_MS_MIN = 1_000;
+  /** All calls wait equally long for memory. Otherwise only the most patient would get a turn. */
+  private static final long ROOM_MS = 3_000;
+
+  /** After this time, a call for small jobs takes as few as need no turn. */
+  private static final long SMALL_ROOM_MS = 100;
 
   private static final Duration TAKE_MAX = Duration.ofSeconds(30);
 
@@ -146,8 +150,10 @@ final class ReceiveCall {
     taking = true;
     JobBytes bytes = new JobBytes(context.account(), context.account().readCapacity().relayed());
     CompletableFuture<Void> reserved = bytes.reserve(take.getBytes());
-    // Under overload, calls that waited until their deadlines would each get their turn too late.
-    long roomMs = Math.max(waitEndMs, beganMs + ROOM_MS_MIN) - WorkContext.nowMs();
+    int free = ReaderPermit.FREE_BYTES_MAX;
+    boolean mayShrink =
+        take.getBytes() > free && queue.watch.ready.jobBytes(take.getPartitionId()) <= free;
+    long roomMs = mayShrink ? SMALL_ROOM_MS : Math.min(ROOM_MS, giveUpMs - WorkContext.nowMs());
     var unused =
         reserved
             .orTimeout(Math.max(roomMs, ReadyPartitions.PAUSE_MS), TimeUnit.MILLISECONDS)
@@ -157,6 +163,9 @@ final class ReceiveCall {
                         () -> {
                           if (noRoom == null && !result.isDone()) {
                             send(take, bytes);
+                          } else if (mayShrink && !result.isDone()) {
+                            bytes.release();
+                            take(take.toBuilder().setBytes(free).build());
                           } else {
                             taken(take, bytes, null, null);
                             if (WorkContext.nowMs() >= waitEndMs) {

@@ -33,6 +33,7 @@ public final class OffsetProposer {
 
   private final View view;
   private final Set<String> unread = ConcurrentHashMap.newKeySet();
+  private final Map<String, Runnable> listeners = new ConcurrentHashMap<>();
 
   OffsetProposer(Partition partition, View view) {
     this.partition = partition;
@@ -47,7 +48,24 @@ public final class OffsetProposer {
     String user = command.hasWork() ? "work" : Owners.name(command.getOwner());
     return partition
         .propose(partition.command().setCommittedOffset(command).build(), user)
-        .thenApply(outcome -> accepted(command, outcome));
+        .thenApply(
+            outcome -> {
+              Runnable listener = command.hasWork() ? null : listeners.get(command.getGroup());
+              if (listener != null) {
+                listener.run();
+              }
+              return accepted(command, outcome);
+            });
+  }
+
+  /**
+   * Tells a work group's dispatcher of commands that others have proposed, such as a redrive.
+   *
+   * @return what removes the listener
+   */
+  public Runnable listen(String group, Runnable listener) {
+    listeners.put(group, listener);
+    return () -> listeners.remove(group, listener);
   }
 
   private AppendOutcome accepted(OffsetCommand command, AppendOutcome outcome) {
@@ -139,9 +157,10 @@ public final class OffsetProposer {
     StoredBatch batch = StoredBatch.getDefaultInstance();
     for (int i = 0; i < events.getOffsetsCount(); i++) {
       long offset = events.getOffsets(i);
-      if (offset < partition.logStartOffset()
-          || offset >= partition.bounds().end()
-          || partition.isEvicted(offset)) {
+      if (offset < partition.logStartOffset() || offset >= partition.bounds().end()) {
+        events.setOffsets(i, -1);
+        continue;
+      } else if (partition.isEvicted(offset)) {
         continue;
       }
       if (offset < batch.getBaseOffset() || offset >= BatchOffsets.next(batch)) {

@@ -209,6 +209,10 @@ final class EventCache {
     stepBytes += SPAN_BYTES + span.batch.getBatch().getPayload().size();
   }
 
+  boolean isEmpty() {
+    return spans.isEmpty();
+  }
+
   void clear() {
     spans.clear();
     oldestFirst.clear();

@@ -2,6 +2,7 @@ package io.flotilla.node.queue;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.core.work.WorkChanges;
@@ -30,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +46,9 @@ import org.jspecify.annotations.Nullable;
 public final class WorkDispatcher {
   /** Without other changes, the progress is stored at most this often. */
   private static final long PROGRESS_MS = 1_000;
+
+  /** A node may have thousands of dispatchers without work. New events and calls wake them. */
+  private static final long IDLE_MS = 10_000;
 
   /** Of a longer time between two steps, the rest does not count for the leases. */
   public static final long STEP_GAP_MS_MAX = 2_000;
@@ -81,13 +86,14 @@ public final class WorkDispatcher {
   private final Set<Consumer<WatchJobsResponse>> watchers = new LinkedHashSet<>();
 
   private @Nullable OffsetState row; // null before the first step
-  private Map<Lease, Long> leftBeforeMs; // until the first step
+  private Supplier<Map<Lease, Long>> leftBeforeMs; // until the first step
   private @Nullable WorkStep inFlight;
   private @Nullable ReadyJobs reported; // without its version
   private long steppedMs;
   private long proposedMs;
   private long wakeMs;
   private long seenEnd;
+  private boolean scansOn;
 
   /**
    * @param newReceiptKey {@link Receipt#KEY_BYTES} random bytes; used if the group has no key yet
@@ -98,7 +104,7 @@ public final class WorkDispatcher {
       WorkLog log,
       BatchLimits limits,
       ByteString newReceiptKey,
-      Map<Lease, Long> leftMs) {
+      Supplier<Map<Lease, Long>> leftMs) {
     this.partition = partition;
     this.log = log;
     this.newReceiptKey = newReceiptKey;
@@ -110,7 +116,7 @@ public final class WorkDispatcher {
 
   /** The time that each lease has left. */
   public Map<Lease, Long> leasesLeftMs() {
-    return row == null ? leftBeforeMs : leases.leftMs();
+    return row == null ? leftBeforeMs.get() : leases.leftMs();
   }
 
   /** Reports the ready jobs after the next step, and whenever they change. */
@@ -175,7 +181,7 @@ public final class WorkDispatcher {
     seenEnd = log.end();
     scanner.scan(hasCallers() ? wantedEvents() : 0, seenEnd, step);
     scanner.checkFailing(state.getCompaction().getRemovedEvents(), step);
-    boolean scansOn = scanner.isStepFull();
+    scansOn = scanner.isStepFull() || scanner.mustStore(step);
     events.beginLeasing();
     var source =
         new Grants.Source(partition.partition(), events, keys, ready, leases, signer(step));
@@ -215,15 +221,16 @@ public final class WorkDispatcher {
     log.requireCapacityForKeys(step.work.getLeasedEvents() * KeyQueues.HEAD_BYTES);
     row = step.row;
     proposedMs = step.nowMs - PROGRESS_MS;
+    Map<Lease, Long> leftMs = leftBeforeMs.get();
     for (Lease lease : log.rows().leases(step.row)) {
       if (keys.add(lease.getOffset(), lease.getKey())) {
         ready.addLeased(lease);
-        leases.start(lease, leftBeforeMs.getOrDefault(lease, (long) lease.getDurationMs()));
+        leases.start(lease, leftMs.getOrDefault(lease, (long) lease.getDurationMs()));
       } else {
         step.released(lease.getOffset());
       }
     }
-    leftBeforeMs = Map.of();
+    leftBeforeMs = Map::of;
   }
 
   /** Scanning stays ahead of the requests, so that the watchers know if there is more. */
@@ -299,6 +306,7 @@ public final class WorkDispatcher {
     ReadyJobs.Builder jobs =
         ReadyJobs.newBuilder()
             .setVersion(step.work.getVersion() + (step.needsCommand() ? 1 : 0))
+            .setSearching(ready.plain.isEmpty() && scansOn)
             .putAllUsedPoints(leases.usedPoints());
     if (source.mayLease()) {
       jobs.setJobs(Math.min(ready.plain.size(), ReadyPartitions.PLENTY))
@@ -343,11 +351,16 @@ public final class WorkDispatcher {
   private WorkProgress progress(WorkStep step) {
     long refill = keys.refillFrom();
     long waiting = Math.min(ready.firstUnparked(), scanner.cursor());
-    // A new dispatcher does not know the keys of stored events yet. Most may be ready.
+    // A new dispatcher does not know the keys of stored events yet, so it trusts the last count.
+    long expected =
+        Math.max(
+            step.work.getProgress().getReadyEvents(),
+            step.work.getFailingEvents() - step.work.getParkedEvents());
     long unread =
-        Math.min(
+        Longs.min(
             step.work.getScannedOffset() - step.nextOpen(scanner.cursor()),
-            step.work.getOpenEvents() - leases.size() - ready.count());
+            step.work.getOpenEvents() - leases.size() - ready.count(),
+            Math.max(1, expected - ready.count()));
     long mayBeReady =
         Math.max(
             scanner.limit().isEmpty() ? unread : Math.min(1, unread),
@@ -361,7 +374,11 @@ public final class WorkDispatcher {
   }
 
   private long nextTimer(WorkStep step, boolean serving) {
-    long ms = Math.min(PROGRESS_MS, ready.nextDueUnixMs() - step.unixMs);
+    boolean idle =
+        step.row.getOffset() >= seenEnd
+            && events.isEmpty()
+            && progress(step).equals(step.work.getProgress());
+    long ms = Math.min(idle ? IDLE_MS : PROGRESS_MS, ready.nextDueUnixMs() - step.unixMs);
     return step.nowMs + (serving ? Math.min(ms, leases.checkInMs()) : ms);
   }
 

@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * The dispatchers of the partitions that this node leads: one for each work group that has workers
@@ -178,11 +179,12 @@ public final class Dispatchers {
   /**
    * The times for a new dispatcher. Another leader may have extended the leases of an older term.
    */
-  Map<Lease, Long> takeLeaseTimes(Key key, long term) {
+  Supplier<Map<Lease, Long>> takeLeaseTimes(Key key, long term) {
     LeaseTimes kept = leaseTimes.asMap().remove(key);
-    if (kept == null || kept.term != term) {
-      return Map.of();
-    }
+    return kept == null || kept.term != term ? Map::of : () -> leftNowMs(kept);
+  }
+
+  private static Map<Lease, Long> leftNowMs(LeaseTimes kept) {
     long passedMs = WorkContext.nowMs() - kept.endedMs;
     long surelyMs = Math.min(passedMs, WorkDispatcher.STEP_GAP_MS_MAX);
     return Map.copyOf(

@@ -15,6 +15,7 @@ import io.flotilla.retry.Backoff;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -33,6 +34,9 @@ final class JobWatch {
 
   /** A leader that owes its first report for this long is asked again. */
   private static final Duration SILENT_MAX = Duration.ofSeconds(15);
+
+  /** The leaders of many partitions are checked less often, but at least in this time. */
+  private static final long CHECK_MS_MAX = 1_000;
 
   private static final class Target {
     WatchJobsRequest request;
@@ -53,7 +57,9 @@ final class JobWatch {
   private final Runnable onChange;
   private final Map<Long, Target> targets = new LinkedHashMap<>();
   private final Set<Target> unreported = new LinkedHashSet<>();
+  private final Set<Target> searching = new HashSet<>();
   private final Map<Integer, Link> links = new HashMap<>();
+  private long checkMs = Long.MIN_VALUE;
 
   JobWatch(LeaderRequests leaders, Caller caller, Executor serial, Runnable onChange) {
     this.leaders = leaders;
@@ -80,11 +86,12 @@ final class JobWatch {
     }
     before.keySet().forEach(ready::remove);
     before.values().forEach(unreported::remove);
+    before.values().forEach(searching::remove);
   }
 
   /** Whether every partition's ready jobs are known. */
   boolean isComplete() {
-    return unreported.isEmpty();
+    return unreported.isEmpty() && searching.isEmpty();
   }
 
   /** Whether every partition has reported or failed. */
@@ -94,7 +101,11 @@ final class JobWatch {
 
   /** Why it is not complete. */
   FlotillaException problem() {
-    Target first = unreported.iterator().next();
+    Target first = (unreported.isEmpty() ? searching : unreported).iterator().next();
+    String silence =
+        unreported.isEmpty()
+            ? "its leader still reads events that wait for their keys"
+            : "its leader does not respond";
     FlotillaException why = first.failure;
     if (why != null && why.reason() == ErrorReason.ERROR_REASON_GROUP_LIMIT) {
       return why;
@@ -103,12 +114,16 @@ final class JobWatch {
         leaders.node().router().image().nameOf(PartitionId.of(first.request.getPartitionId()));
     return FlotillaException.notLeader(
         "this node cannot tell whether %s has jobs: %s"
-            .formatted(name, why == null ? "its leader does not respond" : why.getMessage()),
+            .formatted(name, why == null ? silence : why.getMessage()),
         null);
   }
 
   /** A former leader that hangs cannot say that it has been replaced. */
-  void checkLeaders() {
+  void checkLeaders(long nowMs) {
+    if (nowMs < checkMs) {
+      return;
+    }
+    checkMs = nowMs + Math.min(CHECK_MS_MAX, 10L * targets.size());
     targets.forEach(
         (id, target) -> {
           if (target.link != null && target.link.nodeId != leaders.leaderOf(id)) {
@@ -161,6 +176,8 @@ final class JobWatch {
       target.failure = null;
       target.failures = 0;
       unreported.remove(target);
+      var unused =
+          response.getReady().getSearching() ? searching.add(target) : searching.remove(target);
       ready.report(response.getPartitionId(), from.nodeId, response.getReady());
     }
     onChange.run();

@@ -257,7 +257,7 @@ final class ReceiveQueue {
       choosePartitions(group);
       var unused = reports.hurry();
     }
-    watch.checkLeaders();
+    watch.checkLeaders(WorkContext.nowMs());
     serveSoon();
   }
 

@@ -57,6 +57,7 @@ final class RunningDispatcher {
   private final ReplicaLog log;
   private final WorkDispatcher dispatcher;
   private final long term;
+  private final Runnable stopListening; // to the commands of operators
 
   private Alarm alarm = () -> {};
   private long alarmMs = Long.MAX_VALUE;
@@ -86,6 +87,7 @@ final class RunningDispatcher {
             all.node.settings().limits(),
             ByteString.copyFrom(secret),
             all.takeLeaseTimes(key, term));
+    this.stopListening = partition.committedOffsets().listen(group, this::wake);
   }
 
   /** Passes a request on. It is dropped if it still waits at the deadline. */
@@ -285,6 +287,7 @@ final class RunningDispatcher {
         new Dispatchers.Key(partition, group),
         new Dispatchers.LeaseTimes(term, WorkContext.nowMs(), dispatcher.leasesLeftMs()));
     alarm.cancel();
+    stopListening.run();
     dispatcher.close(ended);
     log.close();
     releaseSlot();

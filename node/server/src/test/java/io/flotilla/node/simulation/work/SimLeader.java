@@ -96,7 +96,7 @@ final class SimLeader {
   /** A dispatcher, and what it reads. */
   final class Running implements WorkLog {
     private final WorkDispatcher dispatcher =
-        new WorkDispatcher(partition.id, this, BatchLimits.defaults(), secret(), leftMs);
+        new WorkDispatcher(partition.id, this, BatchLimits.defaults(), secret(), () -> leftMs);
     private final int readBytes = 1 << world.random.nextInt(14);
     private long alarmMs = Long.MAX_VALUE;
     private long awaitedOffset = -1;

@@ -5,6 +5,7 @@ import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_GROUP_KIND;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.base.Strings;
 import io.flotilla.nodes.fixture.RaftGroupMoves;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
@@ -356,6 +357,7 @@ class WorkProtocolTest extends WorkFixture {
   void aConsumerGroupBecomesAWorkGroupAtItsOffsetsUntilItIsDeleted() {
     publishKeyed("a1", "a2", "a3");
     assertThat(commit(1)).isEqualTo(OK);
+
     assertThat(rejection(this::failing).reason()).isEqualTo(ERROR_REASON_GROUP_KIND);
 
     try (StubWorker worker = worker(asking())) {
@@ -455,5 +457,62 @@ class WorkProtocolTest extends WorkFixture {
         .limit(4)
         .toList()
         .forEach(CompletableFuture::join);
+  }
+
+  @Test
+  void aCallIsNotToldThatThereAreNoJobsWhileTheLeaderStillSearches() {
+    String[] blocked = Collections.nCopies(1_000, "a").toArray(String[]::new);
+    IntStream.range(0, 100).forEach(i -> publishKeyed(blocked));
+    publishKeyed("b");
+    try (StubWorker worker = worker(asking().setMaxJobs(1))) {
+      worker.nack(worker.next("a"), giveUp());
+      worker.nack(worker.next("b"), giveUp());
+    }
+    retry(offset(100_000));
+
+    assertThat(work().receive(asking().setWaitMs(1).build()).getJobsList())
+        .extracting(StubWorker::value)
+        .containsExactly("b");
+  }
+
+  @Test
+  void afterACrashLoopOneCommandLetsAllJobsRunAgain() {
+    publish(1, topic, 0, Collections.nCopies(10, "job").toArray(String[]::new));
+    for (int crash = 0; crash < 3; crash++) {
+      worker(asking().setLeaseMs(100)).next();
+      awaitNoLeases();
+    }
+    try (StubWorker worker = worker(asking())) {
+      worker.next();
+      assertThat(worker.values()).hasSize(8);
+
+      assertThat(cluster.flotilla(0, "group", "retry", group, "--all-failing"))
+          .contains("2 events");
+      until(() -> worker.values().size() == 10);
+    }
+  }
+
+  @Test
+  void aRedriveReportsThatItsTopicWasCreatedAgainAlsoForTheLongestGroupName() {
+    group = Strings.padEnd(group, 200, 'x');
+    String letters = create(1, 1).getTopic().getName();
+    publishKeyed("a1", "a2");
+    try (StubWorker worker = worker(asking().setDeadLetterTopic(letters))) {
+      worker.nack(worker.next("a1"), giveUp());
+      worker.next("a2");
+    }
+    cluster.flotilla(0, "topic", "delete", topic.getName(), "--yes");
+    cluster.flotilla(0, "topic", "create", topic.getName());
+
+    assertThat(cluster.flotilla(1, "group", "redrive", group, "--from", letters))
+        .contains("1 event is no longer");
+  }
+
+  @Test
+  void aWorkerWithAMistypedGroupDoesNotTakeOverTheConsumerGroupOfAnotherTopic() {
+    cluster.flotilla(0, "group", "reset", group, "--topic", topic.getName(), "--to", "0", "--yes");
+
+    assertThat(refusal(asking().setTopics(0, "unrelated"))).isEqualTo(ERROR_REASON_GROUP_KIND);
+    assertThat(commit(0)).isEqualTo(OK);
   }
 }

@@ -15,6 +15,7 @@ import io.flotilla.proto.v1.ReceiveResponse;
 import io.flotilla.proto.v1.RetryEventsRequest;
 import io.flotilla.proto.v1.RetryEventsResponse;
 import io.flotilla.proto.v1.SettleRequest;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -34,6 +36,8 @@ import java.util.stream.Stream;
  */
 final class Redrive {
   private static final String HEADER = "__dlq.errors.";
+  private static final String SUFFIX = "-redrive";
+  private static final int GROUP_BYTES_MAX = 200;
   private static final int JOBS_MAX = 1_000;
 
   /** It ends when no dead letter from before its start has come for this long. */
@@ -57,13 +61,22 @@ final class Redrive {
     this.group = group;
     this.request =
         ReceiveRequest.newBuilder()
-            .setGroup(group + "-redrive")
+            .setGroup(ownGroup(group))
             .addTopics(topic)
             .setWorker("redrive")
             .setUnordered(true)
             .setMaxJobs(JOBS_MAX)
             .setWaitMs(QUIET_MS)
             .build();
+  }
+
+  /** A name that leaves no room for the suffix is replaced by its hash. */
+  private static String ownGroup(String group) {
+    byte[] name = group.getBytes(StandardCharsets.UTF_8);
+    return (name.length + SUFFIX.length() > GROUP_BYTES_MAX
+            ? UUID.nameUUIDFromBytes(name).toString()
+            : group)
+        + SUFFIX;
   }
 
   WorkGroups.Redriven run() {

@@ -68,6 +68,14 @@ abstract class FailingAction extends ClusterAction<FailingAction.Output> {
   /** Returns how many events it has changed. */
   abstract long change(Admin admin, JobSelection selection, Terminal terminal) throws IOException;
 
+  boolean allFailing() {
+    return false;
+  }
+
+  private String kind() {
+    return allFailing() ? "failing" : "parked";
+  }
+
   @Override
   protected final String group() {
     return name;
@@ -85,15 +93,17 @@ abstract class FailingAction extends ClusterAction<FailingAction.Output> {
 
   @Override
   protected final ExitCode run(FlotillaClient client, Printer printer) throws IOException {
-    if (allParked != events.isEmpty()) {
+    boolean all = allParked || allFailing();
+    if (all != events.isEmpty()) {
       throw cannot(
-          allParked ? "--all-parked takes no events" : "no event was given",
+          all ? "--all-" + kind() + " takes no events" : "no event was given",
           "give a topic and events, such as orders 2@17, or --all-parked");
     }
     JobSelection selection =
         JobSelection.newBuilder()
             .setTopic(topic)
-            .setAllParked(allParked)
+            .setAllParked(all)
+            .setAndFailing(allFailing())
             .setEndLeases(endLease)
             .addAllEvents(events.stream().map(this::at).distinct().toList())
             .build();
@@ -118,7 +128,7 @@ abstract class FailingAction extends ClusterAction<FailingAction.Output> {
 
   private List<String> text(Output reply) {
     if (reply.changed() == 0 && reply.unchanged() == 0) {
-      return List.of("no parked event of " + name + " was found. Nothing changed.");
+      return List.of("no " + kind() + " event of " + name + " was found. Nothing changed.");
     }
     String next = "Next: flotilla group jobs " + DisplayFormat.shellWord(name);
     String result = done + " " + Text.count(reply.changed(), "event") + " of " + name + ".";

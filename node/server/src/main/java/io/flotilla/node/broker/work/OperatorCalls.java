@@ -191,6 +191,9 @@ record OperatorCalls(WorkContext node, PageToken pages, OffsetRouting offsets) {
     if (!reopen.isEmpty() && selection.getEventsCount() > 0) {
       throw FlotillaException.invalid("reopen and selection.events exclude each other");
     }
+    if (selection.getAndFailing() && (skip || !selection.getAllParked())) {
+      throw FlotillaException.invalid("and_failing is only for a retry with all_parked");
+    }
     FieldChecks.topicId(selection.getTopicId());
     int named = selection.getEventsCount() + reopen.size();
     if (selection.getAllParked() ? named > 0 : named < 1 || named > WorkChanges.RESOLVED_MAX) {
@@ -209,7 +212,11 @@ record OperatorCalls(WorkContext node, PageToken pages, OffsetRouting offsets) {
                 .thenApply(
                     parts ->
                         Maps.toMap(
-                            parts, part -> ResolveFailing.newBuilder().setParkedFromOffset(0)))
+                            parts,
+                            part ->
+                                ResolveFailing.newBuilder()
+                                    .setParkedFromOffset(0)
+                                    .setAndFailing(selection.getAndFailing())))
             : workGroup(group, context)
                 .thenCombine(
                     topic(selection.getTopic(), selection.getTopicId(), context),

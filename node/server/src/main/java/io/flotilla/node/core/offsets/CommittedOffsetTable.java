@@ -19,6 +19,7 @@ import io.flotilla.proto.state.v1.OffsetMark;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.ResolvedFailing;
 import io.flotilla.proto.state.v1.SavedOffset;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.nio.charset.StandardCharsets;
@@ -355,7 +356,15 @@ public final class CommittedOffsetTable {
         || (command.hasWork() && command.getWork().getVersion() != now.getWork().getVersion())) {
       return command.hasWork()
           ? refused(ErrorReason.ERROR_REASON_LEASE_EXPIRED, now)
-          : AppendOutcome.getDefaultInstance();
+          : AppendOutcome.newBuilder()
+              .setResolved(
+                  ResolvedFailing.newBuilder()
+                      .setRemovedEvents(
+                          (int)
+                              command.getResolve().getOffsetsList().stream()
+                                  .filter(one -> one < 0)
+                                  .count()))
+              .build();
     }
     AppendOutcome.Builder outcome = AppendOutcome.newBuilder();
     var changes = new WorkChanges(new WorkRows(batch, prefix, command.getGroup()), now, log, batch);

@@ -294,7 +294,7 @@ public final class WorkChanges {
     if (command.hasParkedFromOffset()) {
       var failing = rows.failing(command.getParkedFromOffset(), RESOLVED_MAX);
       failing.entrySet().stream()
-          .filter(one -> one.getValue().getParked())
+          .filter(one -> command.getAndFailing() || one.getValue().getParked())
           .forEach(one -> offsets.add(one.getKey()));
       if (failing.size() == RESOLVED_MAX) {
         outcome.setNextOffset(failing.lastKey() + 1);

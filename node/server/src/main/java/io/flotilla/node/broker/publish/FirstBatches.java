@@ -37,9 +37,9 @@ final class FirstBatches {
   private record Key(PartitionId partition, long producerId, int epoch) {}
 
   /**
-   * @param next the first higher sequence that was sent since; -1 = none
+   * @param ahead how far ahead of it the last batch since then was; 0 = there was none
    */
-  private record Unacknowledged(int sequence, long sentNanos, int next) {}
+  private record Unacknowledged(int sequence, long sentNanos, int ahead) {}
 
   private final Time time;
 
@@ -64,14 +64,12 @@ final class FirstBatches {
     Unacknowledged earlier = lowest.get(key);
     int distance = earlier == null ? 0 : (sequence - earlier.sequence) & Integer.MAX_VALUE;
     if (earlier != null && distance > 0 && distance < HALF_RANGE) {
-      if (earlier.next < 0) {
-        lowest.put(key, new Unacknowledged(earlier.sequence, earlier.sentNanos, sequence));
-      }
-      return earlier.next == sequence ? Lower.GIVEN_UP : Lower.MAYBE;
+      lowest.put(key, new Unacknowledged(earlier.sequence, earlier.sentNanos, distance));
+      return distance <= earlier.ahead ? Lower.GIVEN_UP : Lower.MAYBE;
     }
     lowest.remove(key);
     if (lowest.size() < TRACKED_MAX) {
-      lowest.put(key, new Unacknowledged(sequence, now, -1));
+      lowest.put(key, new Unacknowledged(sequence, now, 0));
     }
     if (sequence == 0) {
       return Lower.NO;

@@ -87,8 +87,8 @@ final class RecordAppend {
   }
 
   /**
-   * Reports a gap only if no retry can close it. After a gap, librdkafka either fails, or takes a
-   * new epoch for all partitions. Its open batches are then stored twice (its issue 4953).
+   * Reports a gap only after a retry has not closed it. After a gap, librdkafka either fails, or
+   * takes a new epoch for all partitions. Its open batches are then stored twice (its issue 4953).
    */
   private FlotillaException forClient(FlotillaException why) {
     return lower == FirstBatches.Lower.MAYBE

@@ -37,6 +37,7 @@ class FirstBatchesTest {
     assertThat(List.of(attempt(1, 5), attempt(1, 5))).containsExactly(Lower.MAYBE, Lower.NO);
     assertThat(List.of(attempt(2, 5), attempt(2, 6), attempt(2, 5)))
         .containsExactly(Lower.MAYBE, Lower.MAYBE, Lower.GIVEN_UP);
+    assertThat(List.of(attempt(2, 7), attempt(2, 7))).containsExactly(Lower.MAYBE, Lower.GIVEN_UP);
     time.pass(Duration.ofMinutes(3));
     assertThat(List.of(attempt(2, 5), attempt(2, 5))).containsExactly(Lower.MAYBE, Lower.NO);
   }

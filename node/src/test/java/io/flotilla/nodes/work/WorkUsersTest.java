@@ -15,7 +15,9 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
+import io.flotilla.proto.types.v1.StartFrom;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
+import io.flotilla.proto.v1.GroupAdminServiceGrpc;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.Job;
 import io.flotilla.proto.v1.JobFilter;
@@ -24,6 +26,7 @@ import io.flotilla.proto.v1.OpenJob;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.ReceiveRequest;
+import io.flotilla.proto.v1.ResetGroupRequest;
 import io.flotilla.proto.v1.SkipEventsRequest;
 import io.flotilla.proto.v1.WorkServiceGrpc;
 import java.nio.file.Path;
@@ -240,7 +243,15 @@ class WorkUsersTest {
             nodes.adminToken(), GroupConsumerServiceGrpc.newBlockingStub(nodes.channel(1)));
     assertThat(owner.commitOffsets(commit.build()).getResults(0).hasFailure()).isFalse();
 
-    assertThatThrownBy(worker(user("audits"), asking("audits"))::receive)
+    fill("audits", 0);
+    String stranger = user("audits");
+    var reset = ResetGroupRequest.newBuilder().setGroup("audits").setTopic("audits");
+    reset.getToBuilder().setKind(StartFrom.START_FROM_EARLIEST);
+    var unused =
+        GroupAdminServiceGrpc.newBlockingStub(work(stranger).getChannel())
+            .resetGroup(reset.build());
+
+    assertThatThrownBy(worker(stranger, asking("audits"))::receive)
         .hasMessageContaining("is a consumer group");
     assertThat(owner.commitOffsets(commit.build()).getResults(0).hasFailure()).isFalse();
   }

@@ -84,8 +84,9 @@ final class WorkCoordinator {
     }
     shard.metadata().requireNoStandby();
     WorkGroups.requireOrder(state, request.getUnordered());
-    if (shard.image(request.getGroup()) != null && state.getTopicsCount() == 0) {
-      WorkGroups.requireRelated(state, request.getTopicsList(), request.getMayDelete());
+    if (!state.hasWork() && shard.image(request.getGroup()) != null) {
+      boolean entitled = request.getMayDelete() || state.getOwner() == request.getOwner();
+      WorkGroups.requireConvertible(state, request.getTopicsList(), entitled);
     }
     Set<Integer> known = ids(state.getLeftList());
     List<GroupTopic> unknown =

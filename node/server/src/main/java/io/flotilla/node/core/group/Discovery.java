@@ -9,9 +9,11 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -54,13 +56,16 @@ public final class Discovery {
               + " different names and patterns; the limit is "
               + GroupLimits.SUBSCRIPTIONS_KEPT);
     }
-    // Workers are no members, so their subscriptions count as ended. A user pushes out its own
-    // first.
-    Comparator<GroupSubscription> order =
-        Comparator.comparing((GroupSubscription one) -> one.getLeftUnixMs() == 0)
-            .thenComparing(one -> one.getOwner() != owner)
-            .thenComparingLong(Discovery::endMs);
+    // Workers are no members, so their subscriptions count as ended. The user with the most loses
+    // one.
     while (all.size() > GroupLimits.SUBSCRIPTIONS_KEPT) {
+      Map<Long, Long> counts =
+          all.values().stream()
+              .collect(Collectors.groupingBy(GroupSubscription::getOwner, Collectors.counting()));
+      Comparator<GroupSubscription> order =
+          Comparator.comparingLong(
+                  (GroupSubscription one) -> -counts.getOrDefault(one.getOwner(), 0L))
+              .thenComparingLong(Discovery::endMs);
       all.remove(Collections.min(all.values(), order).getPattern());
     }
     return with(group, all.values());

@@ -6,10 +6,11 @@ import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.state.v1.WorkKind;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
- * The kind of a group. An empty consumer group becomes a work group when a worker calls. Only its
- * deletion undoes that. Stateless.
+ * The kind of a group. An empty consumer group can become a work group when a worker calls. Only
+ * its deletion undoes that. Stateless.
  */
 public final class WorkGroups {
   private WorkGroups() {}
@@ -32,19 +33,28 @@ public final class WorkGroups {
   }
 
   /**
-   * Rejects workers that share no topic with a consumer group. They would lock out its consumers. A
-   * group that only commits lists no topics; then it takes the permission to delete it.
+   * Checks workers that would turn a consumer group into a work group, which locks out its
+   * consumers.
+   *
+   * @param entitled whether their user has created the group, or may delete it
    */
-  public static void requireRelated(
-      ConsumerGroupState group, List<String> patterns, boolean mayDelete) {
-    List<String> topics = group.getLeftList().stream().map(GroupTopic::getName).toList();
-    if (!group.hasWork()
-        && !(topics.isEmpty() && mayDelete)
+  public static void requireConvertible(
+      ConsumerGroupState group, List<String> patterns, boolean entitled) {
+    List<String> topics =
+        Stream.concat(group.getTopicsList().stream(), group.getLeftList().stream())
+            .map(GroupTopic::getName)
+            .toList();
+    if (!topics.isEmpty()
         && patterns.stream()
             .map(TopicPattern::new)
             .noneMatch(one -> topics.stream().anyMatch(one::matches))) {
       throw GroupKinds.conflict(
-          "\"%s\" is a consumer group, and is not known to read these topics: choose another name"
+          "\"%s\" is a consumer group of other topics: choose another name"
+              .formatted(group.getName()));
+    } else if (!entitled) {
+      throw GroupKinds.conflict(
+          ("\"%s\" is a consumer group of another user: to make it a work group, the first worker"
+                  + " needs the permission to delete it")
               .formatted(group.getName()));
     }
   }

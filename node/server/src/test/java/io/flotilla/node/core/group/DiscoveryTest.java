@@ -90,7 +90,11 @@ class DiscoveryTest {
     for (int i = 0; i <= GroupLimits.SUBSCRIPTIONS_KEPT; i++) {
       groups.timeMs++;
       var workers = JoinMember.newBuilder().setWork(WorkKind.getDefaultInstance());
-      groups.apply(Groups.join(workers.setOwner(i == 0 ? 1 : 2).addTopics("t" + (i + 2))));
+      groups.apply(
+          Groups.join(
+              workers
+                  .setOwner(i % GroupLimits.SUBSCRIPTIONS_KEPT == 0 ? 1 : 2)
+                  .addTopics("t" + (i + 2))));
     }
 
     assertThat(Discovery.isNew(groups.image().state(), 2, "t2")).isTrue();

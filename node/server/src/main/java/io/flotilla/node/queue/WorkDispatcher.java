@@ -93,7 +93,7 @@ public final class WorkDispatcher {
   private long proposedMs;
   private long wakeMs;
   private long seenEnd;
-  private boolean scansOn;
+  private boolean searches;
 
   /**
    * @param newReceiptKey {@link Receipt#KEY_BYTES} random bytes; used if the group has no key yet
@@ -181,7 +181,9 @@ public final class WorkDispatcher {
     seenEnd = log.end();
     scanner.scan(hasCallers() ? wantedEvents() : 0, seenEnd, step);
     scanner.checkFailing(state.getCompaction().getRemovedEvents(), step);
-    scansOn = scanner.isStepFull() || scanner.mustStore(step);
+    boolean scansOn = scanner.isStepFull();
+    boolean awaitsBucket = events.isPaused() && events.problem().isEmpty();
+    searches = scansOn || awaitsBucket || scanner.mustStore(step);
     events.beginLeasing();
     var source =
         new Grants.Source(partition.partition(), events, keys, ready, leases, signer(step));
@@ -306,7 +308,7 @@ public final class WorkDispatcher {
     ReadyJobs.Builder jobs =
         ReadyJobs.newBuilder()
             .setVersion(step.work.getVersion() + (step.needsCommand() ? 1 : 0))
-            .setSearching(ready.plain.isEmpty() && scansOn)
+            .setSearching(ready.plain.isEmpty() && searches)
             .putAllUsedPoints(leases.usedPoints());
     if (source.mayLease()) {
       jobs.setJobs(Math.min(ready.plain.size(), ReadyPartitions.PLENTY))

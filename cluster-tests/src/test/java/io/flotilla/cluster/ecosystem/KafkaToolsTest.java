@@ -104,6 +104,24 @@ class KafkaToolsTest {
   }
 
   @Test
+  void theToolsForTheClusterGetTheirAnswers() throws Exception {
+    operator.create("placed", 1, Map.of());
+    programs.write(
+        "plan.json",
+        """
+        {"version": 1, "partitions": [{"topic": "placed", "partition": 0, "replicas": [1]}]}
+        """);
+
+    assertThat(run("kafka-reassign-partitions.sh --verify --reassignment-json-file plan.json"))
+        .contains("placed-0 is completed");
+    assertThat(programs.run(connected("kafka-features.sh") + " describe"))
+        .containsPattern("metadata.version.*4.3-IV0");
+    assertThat(programs.run(connected("kafka-metadata-quorum.sh") + " describe --status"))
+        .containsPattern("LeaderId: +1")
+        .containsPattern("MaxFollowerLag: +0");
+  }
+
+  @Test
   void anOpenTransactionIsFoundAndTerminated() throws Exception {
     operator.create("ledger", 1, Map.of());
     String tool = connected("kafka-transactions.sh");

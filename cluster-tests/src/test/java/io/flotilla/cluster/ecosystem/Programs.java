@@ -39,6 +39,11 @@ final class Programs implements BeforeEachCallback, AfterEachCallback {
           Map.entry("kafka-server-start.sh", "kafka.Kafka"),
           Map.entry("kafka-configs.sh", "kafka.admin.ConfigCommand"),
           Map.entry("kafka-topics.sh", "org.apache.kafka.tools.TopicCommand"),
+          Map.entry("kafka-features.sh", "org.apache.kafka.tools.FeatureCommand"),
+          Map.entry("kafka-metadata-quorum.sh", "org.apache.kafka.tools.MetadataQuorumCommand"),
+          Map.entry(
+              "kafka-reassign-partitions.sh",
+              "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"),
           Map.entry("kafka-acls.sh", "org.apache.kafka.tools.AclCommand"),
           Map.entry("kafka-get-offsets.sh", "org.apache.kafka.tools.GetOffsetShell"),
           Map.entry("kafka-console-consumer.sh", "org.apache.kafka.tools.consumer.ConsoleConsumer"),

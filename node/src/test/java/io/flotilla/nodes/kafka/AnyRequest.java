@@ -79,6 +79,17 @@ final class AnyRequest {
     this.version = version;
   }
 
+  /** Whether the node lists this request only so that tools recognize a current broker. */
+  boolean isAlwaysRefused() {
+    return (key == ApiKeys.ADD_PARTITIONS_TO_TXN && version >= 4) || isAlwaysRefused(key);
+  }
+
+  static boolean isAlwaysRefused(ApiKeys key) {
+    return key.name.matches(
+        ".*(DelegationToken|StreamsGroup|ShareGroupState|RaftVoter).*"
+            + "|AlterReplicaLogDirs|UpdateFeatures|UnregisterBroker");
+  }
+
   /** Each version that the node lists, except those that Kafka 4 no longer has a schema for. */
   static List<AnyRequest> offeredTo(RawClient client) throws IOException {
     List<AnyRequest> all = new ArrayList<>();

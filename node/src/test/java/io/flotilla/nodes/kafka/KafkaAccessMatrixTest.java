@@ -73,6 +73,10 @@ class KafkaAccessMatrixTest {
         .anyMatch(error -> response.toString().matches("(?s).*rrorCode=" + error.code() + "\\b.*"));
   }
 
+  private static boolean isError(AbstractResponse response) {
+    return response.toString().matches("(?s).*rrorCode=[1-9].*");
+  }
+
   private static boolean isDenied(AbstractResponse response) {
     return has(
         response,
@@ -118,7 +122,7 @@ class KafkaAccessMatrixTest {
                 .toString()
                 .replaceAll("unknownStateFilters=\\S+", "")
                 .contains(AnyRequest.NAME)
-            : !isDenied(response)) {
+            : !(request.isAlwaysRefused() ? isError(response) : isDenied(response))) {
           served.add(request + ": " + response);
         }
       }
@@ -140,7 +144,8 @@ class KafkaAccessMatrixTest {
         } else {
           response = answer(request, shared);
         }
-        if (isDenied(response) || has(response, Errors.UNKNOWN_SERVER_ERROR)) {
+        if ((request.isAlwaysRefused() ? !isError(response) : isDenied(response))
+            || has(response, Errors.UNKNOWN_SERVER_ERROR)) {
           failed.add(request + ": " + response);
         }
       }

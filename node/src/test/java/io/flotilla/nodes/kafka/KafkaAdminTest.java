@@ -275,6 +275,24 @@ class KafkaAdminTest {
     }
   }
 
+  @Test
+  void toolsSeeTheQuorumAndTheFeaturesOfACurrentBroker() throws Exception {
+    await()
+        .untilAsserted(
+            () -> {
+              var quorum = admin.describeMetadataQuorum().quorumInfo().get();
+              assertThat(quorum.leaderId()).isBetween(1, 3);
+              assertThat(quorum.highWatermark()).isPositive();
+              assertThat(quorum.voters())
+                  .hasSize(3)
+                  .allMatch(one -> one.logEndOffset() == quorum.highWatermark());
+            });
+    assertThat(admin.describeFeatures().featureMetadata().get().finalizedFeatures())
+        .containsKeys("metadata.version", "group.version", "transaction.version");
+    assertThat(outcome(admin.createDelegationToken().delegationToken()))
+        .startsWith("DELEGATION_TOKEN_AUTH_DISABLED");
+  }
+
   private static List<Long> sizes(Admin client, List<Integer> nodes, TopicPartition partition)
       throws Exception {
     return client.describeLogDirs(nodes).allDescriptions().get().values().stream()

@@ -50,7 +50,7 @@ class KafkaDifferenceTest {
     try (Program broker = startKafka(dir, port);
         KafkaCluster cluster = new KafkaCluster(1, dir);
         RawClient raw = new RawClient(cluster.port(1))) {
-      offered = AnyRequest.offeredTo(raw);
+      offered = AnyRequest.offeredTo(raw).stream().filter(one -> !one.isAlwaysRefused()).toList();
       broker.awaitWhileRunning(() -> listens(port));
       int newest = offered.stream().mapToInt(one -> one.version).max().orElseThrow();
       try (ScriptedClient kafka = new ScriptedClient(port);

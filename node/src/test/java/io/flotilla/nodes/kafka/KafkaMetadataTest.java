@@ -198,6 +198,7 @@ class KafkaMetadataTest {
       assertThat(Pattern.compile("\\w+ [\\d-]+").matcher(table).results().map(MatchResult::group))
           .containsExactlyInAnyOrderElementsOf(
               offered.apiKeys().stream()
+                  .filter(api -> !AnyRequest.isAlwaysRefused(ApiKeys.forId(api.apiKey())))
                   .map(
                       api ->
                           ApiKeys.forId(api.apiKey()).name

@@ -22,6 +22,7 @@ import io.flotilla.proto.v1.TopicSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -44,6 +45,20 @@ public final class CatalogApi {
 
   /** Replicas with their sizes, and the disk of this node. */
   public record Stored(List<Replica> replicas, long totalBytes, long freeBytes) {}
+
+  /**
+   * The metadata's Raft group.
+   *
+   * @param leader 0 if none is known
+   * @param revisions what each node has applied; -1 if it does not respond
+   */
+  public record Quorum(
+      int leader,
+      long term,
+      long revision,
+      Set<Integer> voters,
+      Map<Integer, Long> revisions,
+      long unixMs) {}
 
   private final Router router;
   private final StoredTopicSettings defaults;
@@ -142,6 +157,25 @@ public final class CatalogApi {
       return group == null
           ? new Leaders(0, 0)
           : new Leaders(group.preferredNode(), group.leaderNode());
+    }
+
+    /** Asks all nodes. Needs DESCRIBE on the cluster. */
+    public CompletableFuture<Quorum> quorum() {
+      requireCluster(Operation.OPERATION_DESCRIBE);
+      return context.compute(
+          collector.collect(image, context),
+          reports -> {
+            Map<Integer, Long> revisions = new TreeMap<>();
+            nodes().forEach(node -> revisions.put(node, -1L));
+            reports.forEach((node, report) -> revisions.put(node, report.response().getRevision()));
+            return new Quorum(
+                router.metadataLeader().nodeId(router.nodeId()),
+                router.metadataGroup().term(),
+                image.revision(),
+                Set.copyOf(router.metadataGroup().voters()),
+                revisions,
+                collector.self().clockMs());
+          });
     }
 
     /**

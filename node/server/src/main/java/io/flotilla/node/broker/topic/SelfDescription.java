@@ -67,6 +67,7 @@ public record SelfDescription(
             .setElections(facts.elections().getAsLong())
             .setLeaderships(facts.leaderships().getAsLong())
             .setCatchingUp(partitions.isCatchingUp())
+            .setRevision(router.image().revision())
             .setKafkaAwaitsUpgrade(
                 facts.hasKafkaPort() && router.image().featureLevel() < MetadataLimits.KAFKA_LEVEL)
             .setConsoleAddress(facts.consoleAddress());

@@ -22,6 +22,8 @@ public final class AdminApis {
             new ConfigReads(broker, configs, config).apis(),
             new ConfigChanges(broker, configs).apis(),
             new PartitionCalls(broker).apis(),
+            List.<Api<?>>of(new DescribeQuorum(broker).api()),
+            RefusedApis.all(),
             new ReplicaCalls(broker, config.dir().toString()).apis())
         .flatMap(List::stream)
         .toList();

@@ -124,6 +124,12 @@ record ConfigChanges(Broker broker, TopicConfigs configs) {
 
   private CompletableFuture<AlterTopicResponse> alter(
       Change change, boolean validateOnly, View view, Call call) {
+    if (change.type == ConfigResource.Type.BROKER.id()
+        && change.edits.stream().allMatch(edit -> edit.operation == DELETE)) {
+      // A node has no dynamic settings. kafka-reassign-partitions --verify deletes the throttles.
+      view.requireCluster(Operation.OPERATION_CONFIGURE);
+      return CompletableFuture.completedFuture(AlterTopicResponse.getDefaultInstance());
+    }
     if (change.type != ConfigResource.Type.TOPIC.id()) {
       throw Errors.INVALID_REQUEST.exception(
           "only the settings of topics can be changed; those of a node are in its configuration");

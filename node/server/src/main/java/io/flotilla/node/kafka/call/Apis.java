@@ -7,6 +7,7 @@ import io.flotilla.kafka.wire.protocol.ApiKeys;
 import io.flotilla.kafka.wire.protocol.Errors;
 import io.flotilla.kafka.wire.requests.ApiVersionsRequest;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -14,8 +15,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The APIs of a node, and ApiVersions, which lists them. Immutable. */
 public final class Apis {
-  private static final String TRANSACTIONS = "transaction.version";
-  private static final short KIP_890 = 2;
+  /**
+   * The levels of Kafka 4.3. Clients choose their protocols by them, and tools show the release.
+   */
+  private static final Map<String, Integer> FEATURES =
+      Map.of("metadata.version", 30, "group.version", 1, "transaction.version", 2);
 
   private final SortedMap<Short, Api<?>> byKey = new TreeMap<>();
 
@@ -43,21 +47,24 @@ public final class Apis {
 
   /** They never change: the port is closed below the feature level that has transactions. */
   private static ApiVersionsResponseData withFeatures(ApiVersionsResponseData response) {
-    // Clients before Kafka 3.9 fail on a supported range that begins at 0.
-    response
-        .supportedFeatures()
-        .add(
-            new ApiVersionsResponseData.SupportedFeatureKey()
-                .setName(TRANSACTIONS)
-                .setMinVersion((short) 1)
-                .setMaxVersion(KIP_890));
-    response
-        .finalizedFeatures()
-        .add(
-            new ApiVersionsResponseData.FinalizedFeatureKey()
-                .setName(TRANSACTIONS)
-                .setMinVersionLevel(KIP_890)
-                .setMaxVersionLevel(KIP_890));
+    FEATURES.forEach(
+        (name, level) -> {
+          // Clients before Kafka 3.9 fail on a supported range that begins at 0.
+          response
+              .supportedFeatures()
+              .add(
+                  new ApiVersionsResponseData.SupportedFeatureKey()
+                      .setName(name)
+                      .setMinVersion(level.shortValue())
+                      .setMaxVersion(level.shortValue()));
+          response
+              .finalizedFeatures()
+              .add(
+                  new ApiVersionsResponseData.FinalizedFeatureKey()
+                      .setName(name)
+                      .setMinVersionLevel(level.shortValue())
+                      .setMaxVersionLevel(level.shortValue()));
+        });
     return response.setFinalizedFeaturesEpoch(1);
   }
 

@@ -31,18 +31,18 @@ import java.util.concurrent.CompletableFuture;
 /** The APIs AddPartitionsToTxn, AddOffsetsToTxn and EndTxn. Thread-safe. */
 public record TransactionSteps(KafkaTransactionApi transactions) {
   private static final int FENCED_SINCE = 2;
+  private static final int FOR_BROKERS_SINCE = 4;
   private static final int RAISES_EPOCH_SINCE = 5;
 
   /** The heap of a partition's lookup and result. In the request it has only 4 bytes. */
   static final long PARTITION_BYTES = 512;
 
-  /** Later versions of AddPartitionsToTxn are for Kafka's brokers. */
   public List<Api<?>> apis() {
     return List.of(
         Api.of(
                 ApiKeys.ADD_PARTITIONS_TO_TXN,
                 0,
-                3,
+                5,
                 AddPartitionsToTxnRequestData.class,
                 this::addPartitions)
             .withErrorsByRequest(TransactionSteps::error),
@@ -74,6 +74,10 @@ public record TransactionSteps(KafkaTransactionApi transactions) {
 
   private CompletableFuture<AddPartitionsToTxnResponseData> addPartitions(
       AddPartitionsToTxnRequestData request, Call call) {
+    if (call.version() >= FOR_BROKERS_SINCE) { // A secured Kafka answers its clients in this way.
+      short error = Errors.CLUSTER_AUTHORIZATION_FAILED.code();
+      return admit(call).thenApply(any -> new AddPartitionsToTxnResponseData().setErrorCode(error));
+    }
     var command =
         command(
             request.v3AndBelowTransactionalId(),

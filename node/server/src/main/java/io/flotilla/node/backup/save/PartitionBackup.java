@@ -5,6 +5,7 @@ import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.backup.format.SegmentFile;
+import io.flotilla.node.core.backup.TransactionExport;
 import io.flotilla.node.core.group.SavedGroups;
 import io.flotilla.node.core.log.Histories;
 import io.flotilla.node.core.log.KeyPrefix;
@@ -110,13 +111,16 @@ final class PartitionBackup {
 
   /** Reads from one snapshot. Fails if another leader has begun a cycle, or the rows are gone. */
   <T> T read(BiFunction<LogReader, PartitionState, T> reading) {
+    return readView((view, state) -> reading.apply(new LogReader(view, id), state));
+  }
+
+  private <T> T readView(BiFunction<View, PartitionState, T> reading) {
     try (Snapshot snapshot = log.snapshot()) {
-      LogReader reader = new LogReader(snapshot, id);
-      PartitionState state = reader.state();
+      PartitionState state = new LogReader(snapshot, id).state();
       if (!state.getBackup().getCycle().equals(manifests.cycle())) {
         throw FlotillaException.notLeader(log.image().nameOf(id) + " has left this node", null);
       }
-      return reading.apply(reader, state);
+      return reading.apply(snapshot, state);
     } catch (FlotillaException e) {
       if (e.reason() == ErrorReason.ERROR_REASON_CORRUPT_DATA) {
         log.corrupt(id);
@@ -131,7 +135,7 @@ final class PartitionBackup {
     addOffsets(null);
   }
 
-  /** If it has had transactions, adds those and the offsets as they were during the pause. */
+  /** If it has had transactions, notes those and adds the offsets as they were during the pause. */
   void noteTransactions(View paused) {
     transactions.note(paused);
     if (transactions.isUsed()) {
@@ -260,6 +264,7 @@ final class PartitionBackup {
    */
   boolean needsSegments() {
     return savedBytes < 0
+        || listed == null // Its first lists may be long, and must follow the segments of all.
         || lag != null
         || cut.getAppendedBytes() - savedBytes >= limits.dueBytes()
         || (cut.getAppendedBytes() - listedBytes >= limits.blockBytes() && !evicts());
@@ -359,9 +364,9 @@ final class PartitionBackup {
   }
 
   /**
-   * Adds the new segments to the manifest, then the scheduled events, the batches after the
-   * segments, and the log's bounds. The scheduled events are those of the log's end, so that none
-   * is both published and waiting, or neither.
+   * Adds the new segments and aborts to the manifest, then the scheduled events, the batches after
+   * the segments, and the log's bounds. The scheduled events are those of the log's end, so that
+   * none is both published and waiting, or neither.
    *
    * @param withBatches false if there is no time for batches. The log then ends with those that the
    *     bucket has, which may be before committed offsets and published scheduled events
@@ -370,6 +375,9 @@ final class PartitionBackup {
   void addToManifest(boolean withBatches, BooleanSupplier inTime) {
     listSegments(0, Math.min(replacedBelow, addedFrom));
     listSegments(addedFrom, Long.MAX_VALUE);
+    transactions.addAborted(
+        reading ->
+            readView((view, state) -> reading.apply(new TransactionExport(view, id, state))));
     long next = listed == null ? 0 : listed.getEndOffset();
     ScheduleListing schedule = listedSchedule.at(cut);
     long bytesBeyondCut = 0;

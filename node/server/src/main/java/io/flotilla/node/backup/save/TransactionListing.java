@@ -1,5 +1,6 @@
 package io.flotilla.node.backup.save;
 
+import com.google.common.collect.Lists;
 import io.flotilla.node.core.backup.TransactionExport;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.model.LogBounds;
@@ -10,11 +11,14 @@ import io.flotilla.proto.state.v1.ManifestEntry;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.SavedAborts;
 import io.flotilla.proto.state.v1.SavedLog;
+import io.flotilla.proto.state.v1.SavedRange;
 import io.flotilla.proto.state.v1.SavedTransactions;
+import java.util.List;
+import java.util.function.Function;
 
 /**
  * Adds a partition's transactions to the manifests of one cycle, as they were in each round's
- * {@link Pause}. An aborted one is listed only once. Confined to one thread at a time.
+ * {@link Pause}. A manifest lists only the new aborts. Confined to one thread at a time.
  */
 final class TransactionListing {
   private static final int RANGE_BYTES_MAX = 32;
@@ -42,26 +46,37 @@ final class TransactionListing {
     this.rangesAPage = Math.max(1, limits.pageBytes() / RANGE_BYTES_MAX);
   }
 
-  /** Reads the pause's snapshot, and adds the transactions that were aborted since the last one. */
+  /** Reads the pause's snapshot. */
   void note(View snapshot) {
     PartitionState state = new LogReader(snapshot, id).state();
-    TransactionExport export = new TransactionExport(snapshot, id, state);
-    paused = export.summary();
+    paused = new TransactionExport(snapshot, id, state).summary();
     pages = listedPages;
     bounds = LogBounds.of(state);
     used = state.hasTransactions();
+  }
+
+  /** Reads from a new snapshot, and closes it. */
+  interface Snapshots {
+    List<SavedRange> read(Function<TransactionExport, List<SavedRange>> reading);
+  }
+
+  /**
+   * Adds the transactions that were aborted since the last manifest's pause. An abort is final, so
+   * later snapshots have it, too. Only a trim deletes it, so the log's bounds must be read after
+   * this.
+   */
+  void addAborted(Snapshots snapshots) {
     if (!used || paused.equals(listed)) {
       return;
     }
-    SavedAborts.Builder page = SavedAborts.newBuilder().setLogEndOffset(paused.getEndOffset());
-    export.visitAborted(
-        listed,
-        range -> {
-          if (page.addRanges(range).getRangesCount() == rangesAPage) {
-            flush(page);
-          }
-        });
-    flush(page);
+    addPages(snapshots.read(export -> export.abortedAmongOpen(listed)));
+    for (long next = listed.getEndOffset(); next < bounds.end(); ) {
+      long after = next;
+      List<SavedRange> some =
+          snapshots.read(export -> export.aborted(after, bounds.end(), rangesAPage));
+      addPages(some);
+      next = some.size() < rangesAPage ? bounds.end() : some.get(some.size() - 1).getEndOffset();
+    }
     manifests.whenFinished(
         () -> {
           listed = paused;
@@ -69,10 +84,10 @@ final class TransactionListing {
         });
   }
 
-  private void flush(SavedAborts.Builder page) {
-    if (page.getRangesCount() > 0) {
+  private void addPages(List<SavedRange> ranges) {
+    for (List<SavedRange> some : Lists.partition(ranges, rangesAPage)) {
+      var page = SavedAborts.newBuilder().setLogEndOffset(paused.getEndOffset()).addAllRanges(some);
       manifests.add(id, ManifestEntry.newBuilder().setAborted(page));
-      page.clearRanges();
       pages++;
     }
   }

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** Reads a partition's transactions from a snapshot, as the backup keeps them. Any thread. */
@@ -44,26 +43,30 @@ public record TransactionExport(View view, PartitionId partition, PartitionState
     return saved.setCommittedEndOffset(state.getTransactions().getCommittedEndOffset()).build();
   }
 
+  /** The aborted transactions that were open in an earlier summary, and wrote nothing after it. */
+  public List<SavedRange> abortedAmongOpen(SavedTransactions earlier) {
+    AbortedRanges aborted = new AbortedRanges(view, KeyPrefix.of(view, partition), state);
+    return earlier.getOpenList().stream()
+        .map(open -> saved(aborted.next(open.getProducerId(), open.getFirstOffset())))
+        .filter(range -> range.getEndOffset() <= earlier.getEndOffset())
+        .toList();
+  }
+
   /**
-   * Passes on the aborted transactions that were undecided in an earlier summary. Reads no others.
+   * The first aborted transactions with after &lt; end ≤ upTo. Those with the same end stay
+   * together, even beyond the count, so the next call can continue after it.
    */
-  public void visitAborted(SavedTransactions earlier, Consumer<SavedRange> visitor) {
-    KeyPrefix prefix = KeyPrefix.of(view, partition);
-    AbortedRanges aborted = new AbortedRanges(view, prefix, state);
-    for (SavedRange open : earlier.getOpenList()) {
-      AbortedRanges.Range range = aborted.next(open.getProducerId(), open.getFirstOffset());
-      if (range.end() <= earlier.getEndOffset()) {
-        visitor.accept(saved(range));
-      }
-    }
+  public List<SavedRange> aborted(long after, long upTo, int count) {
+    List<SavedRange> ranges = new ArrayList<>();
     AbortedRanges.visit(
-        Math.max(earlier.getEndOffset(), state.getLogStartOffset()),
+        Math.max(after, state.getLogStartOffset()),
         view,
-        prefix,
+        KeyPrefix.of(view, partition),
         range -> {
-          visitor.accept(saved(range));
-          return true;
+          long endMax = ranges.size() < count ? upTo : ranges.get(count - 1).getEndOffset();
+          return range.end() <= endMax && ranges.add(saved(range));
         });
+    return ranges;
   }
 
   /** The ranges of the batches that are undecided in a summary. The last one has no end. */

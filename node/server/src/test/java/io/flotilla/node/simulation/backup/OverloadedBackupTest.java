@@ -128,6 +128,36 @@ class OverloadedBackupTest {
   }
 
   @Test
+  void aLongListOfAbortsLeavesTimeForTheSegmentsOfANewCycle() {
+    long group = cluster.groupOf(id);
+    while (cluster.partitions().stream().filter(one -> cluster.groupOf(one) == group).count() < 8) {
+      cluster.create(CreateTopic.newBuilder().setName("t" + world.unique()).setPartitions(1));
+    }
+    for (long producer = 1; producer <= 500; producer++) {
+      SavedTransactionsTest.run(cluster, producer, false);
+    }
+    PointGroup last = round().getGroup();
+    for (PartitionId other : cluster.partitions()) {
+      for (int i = 0; i < (other.equals(id) ? 1 : 100); i++) {
+        cluster.apply(other, PartitionCommand.newBuilder().setAppend(Machine.sent(501, 0, i, 1)));
+      }
+    }
+    world.nowMs += Duration.ofDays(1).toMillis();
+    AtomicInteger objects = new AtomicInteger(world.objects.names().size());
+    world.meanwhile =
+        () -> {
+          int now = world.objects.names().size();
+          world.nowMs += 5_000L * (now - objects.getAndSet(now)); // Two uploads fit into a round.
+        };
+
+    for (int rounds = 1; !round().getGroup().hasManifest(); rounds++) {
+      assertThat(rounds).as("rounds without a manifest").isLessThan(10);
+
+      newest = last;
+    }
+  }
+
+  @Test
   void aSlowSearchForSegmentsDelaysOnlyWhoWaitsForItAndCountsForLong() {
     append(0, 20);
     round();

@@ -62,7 +62,7 @@ class SavedTransactionsTest {
                 Machine.sent(producer, 0, 0, 1).toBuilder().setTransaction(permit(producer))));
   }
 
-  private static void run(SimCluster in, long producer, boolean commit) {
+  static void run(SimCluster in, long producer, boolean commit) {
     write(in, producer);
     end(in, producer, commit);
   }
@@ -111,14 +111,14 @@ class SavedTransactionsTest {
   @Test
   void abortsAreUploadedOnceEvenBehindAnOpenTransaction() {
     write(cluster, 1);
-    LongStream.range(2, 500).forEach(producer -> run(cluster, producer, false));
+    LongStream.range(2, 1_100).forEach(producer -> run(cluster, producer, false));
     assertThat(round()).as("an idle round writes no point").isEqualTo(round());
     long before = bucketBytes();
-    run(cluster, 500, false);
-    run(cluster, 501, true);
+    run(cluster, 1_100, false);
+    run(cluster, 1_101, true);
     PointName point = round();
     assertThat(bucketBytes() - before).isLessThan(1_000);
-    assertThat(visibleProducers(Target.restored(world, point))).containsExactly(501L);
+    assertThat(visibleProducers(Target.restored(world, point))).containsExactly(1_101L);
   }
 
   @Test

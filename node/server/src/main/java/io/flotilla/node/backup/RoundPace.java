@@ -26,8 +26,8 @@ final class RoundPace {
 
   private static final long PAUSE_WAIT_MS = 1_000;
 
-  /** Half of the default timeout of a transaction in Kafka Streams. */
-  private static final long LONG_PAUSE_WAIT_MS = 5_000;
+  /** A Kafka commit gets an error after 5 s, and KafkaJS does not retry it. */
+  private static final long LONG_PAUSE_WAIT_MS = 4_000;
 
   private static final Duration LONG_PAUSE_PERIOD = Duration.ofMinutes(1);
 

@@ -69,6 +69,9 @@ final class TransactionShard implements Shard {
     long newestConnection;
     boolean timedOut;
 
+    /** Its first request to commit. Later ones cannot put the timeout off any further. */
+    @Nullable CompletableFuture<?> commit;
+
     Open(long number, long seenNanos) {
       this.number = number;
       this.seenNanos = seenNanos;
@@ -185,6 +188,7 @@ final class TransactionShard implements Shard {
 
   /**
    * Whatever the clocks say, a transaction ends once this leader has seen it for its whole time.
+   * But a commit that came in time goes first: the backup's pause is not the producer's fault.
    */
   void checkTimeout(String name) {
     TransactionState row = unfinished(name);
@@ -199,6 +203,10 @@ final class TransactionShard implements Shard {
     if (leftMs > 0 && row.getRecovery() >= recovery() && !atomic.isAbandoned(name)) {
       timeouts.after(
           time.isAgreed() ? leftMs : Math.min(leftMs, RETRY_MS), name, () -> checkTimeout(name));
+      return;
+    }
+    if (known.commit != null && !known.commit.isDone()) {
+      timeouts.after(RETRY_MS, name, () -> checkTimeout(name));
       return;
     }
     TransactionCommand.Builder abort = TransactionCommand.newBuilder().setName(name);
@@ -343,13 +351,17 @@ final class TransactionShard implements Shard {
     DecideTransaction.Builder decide = command.getDecideBuilder();
     decide.setNumber(row == null ? 0 : row.getNumber());
     if (decide.getCommit()) {
-      return afterMarkers(
-          name,
+      CompletableFuture<TransactionOutcome> decided =
           pause.commit(
               leavesQueue -> {
                 decide.setWritesLost(row != null && wasRecovered(row));
                 return propose(command, leavesQueue);
-              }));
+              });
+      Open known = open.get(name);
+      if (row != null && known != null && known.commit == null) {
+        known.commit = decided;
+      }
+      return afterMarkers(name, decided);
     }
     // An abort with nothing open replaces the last decision, so that must have its markers.
     return row == null && decide.getRaiseEpoch()

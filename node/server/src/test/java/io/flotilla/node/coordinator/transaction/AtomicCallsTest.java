@@ -25,6 +25,7 @@ import io.flotilla.proto.internal.v1.TransactionCallResponse;
 import io.flotilla.proto.state.v1.AddMode;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.DecideTransaction;
 import io.flotilla.proto.state.v1.InitProducer;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.TransactionCommand;
@@ -264,7 +265,7 @@ class AtomicCallsTest {
 
   @Test
   void aCallThatHasTimedOutMayBeRepeated() {
-    holds = command -> command.getTransaction().hasDecide();
+    holds = PartitionCommand::hasAppend;
     var late = call(0, 0, event(0));
     pass(5_100);
     release();
@@ -468,12 +469,7 @@ class AtomicCallsTest {
   void newRowsGetHalfOfAFullDisksMarginAndTransactionsStillEnd() {
     disk = new DiskStatus(DiskLevel.FULL, 50, 2_000, 150);
     assertThat(call(ANN, 0, firstOffset(0))).isCompletedWithValue("committed");
-    var command =
-        TransactionCommand.newBuilder()
-            .setName("old")
-            .setProducer(init("old").join().getOutcome().getPermit().getProducer());
-    command.getAddBuilder().setMode(AddMode.ADD_MODE_BEGIN).addPartitionIds(in(0).getPartitionId());
-    assertThat(request(command)).isCompleted();
+    var command = begin("old");
 
     disk = new DiskStatus(DiskLevel.FULL, 49, 2_000, 150);
     assertThatThrownBy(init("new")::join).hasMessageContaining("the disk of node 1 is full");
@@ -486,5 +482,40 @@ class AtomicCallsTest {
     assertThat(request(command)).isCompleted();
     assertThat(markers()).containsExactly(true, true);
     assertThat(init("old")).isCompleted();
+  }
+
+  @Test
+  void commitsThatCameInTimeOutlastALongPauseButAnIdleTransactionDoesNot() {
+    var busy = begin("busy");
+    var idle = begin("idle");
+    pass(59_000);
+    var pause = PauseCommits.newBuilder().setId(7).setWaitMs(4_000);
+    for (int number = 0; number < Coordinators.COUNT; number++) {
+      var request = TransactionCallRequest.newBuilder().setCoordinator(number).setPause(pause);
+      var unused = coordinators.call(request.build(), Runnable::run);
+    }
+    var commit = DecideTransaction.newBuilder().setCommit(true);
+    var inTime = request(busy.setDecide(commit));
+    var atomic = call(ANN, 0, event(0));
+    pass(11_000);
+    assertThat(markers()).containsExactly(false);
+    var repeated = request(busy);
+    var late = request(idle.setDecide(commit));
+    pass(2_000);
+    assertThat(inTime).isCompleted();
+    assertThat(repeated).isCompleted();
+    assertThat(late).isCompletedExceptionally();
+    assertThat(atomic).isCompletedWithValue("committed");
+    assertThat(markers()).containsExactly(false, true, true);
+  }
+
+  private TransactionCommand.Builder begin(String name) {
+    var command =
+        TransactionCommand.newBuilder()
+            .setName(name)
+            .setProducer(init(name).join().getOutcome().getPermit().getProducer());
+    command.getAddBuilder().setMode(AddMode.ADD_MODE_BEGIN).addPartitionIds(in(0).getPartitionId());
+    assertThat(request(command)).isCompleted();
+    return command;
   }
 }

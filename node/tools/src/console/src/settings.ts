@@ -23,6 +23,7 @@ export const SETTINGS: Setting[] = [
   { name: 'tombstone.retention', kind: 'time', text: 'Time that a tombstone is kept' },
   { name: 'compress', kind: 'boolean', text: 'The leader compresses batches that arrive uncompressed: true, false' },
   { name: 'message.bytes.max', kind: 'bytes', text: 'Largest event, or record batch of a Kafka client: 100KiB', unset: 'batch.max-bytes' },
+  { name: 'log.append.time', kind: 'boolean', text: 'New events get the broker’s time as their timestamp: true, false', unset: 'false' },
   { name: 'retention.paused', kind: 'boolean', text: 'No events are removed; a restore sets it: true, false' },
   { name: 'schedule.paused', kind: 'boolean', text: 'Scheduled events wait; a restore may set it: true, false', unset: 'false' },
   { name: 'backup', kind: 'boolean', text: 'The cluster’s backup includes the topic; set at creation', fixed: true },

@@ -30,8 +30,9 @@ import org.jspecify.annotations.Nullable;
  *     to 1 PiB, or {@link #UNLIMITED}
  * @param schedulePaused while true, scheduled events wait even when they are due. A restore sets it
  *     if it brings such events back
- * @param kafka what Kafka clients have set and expect to read back, by Kafka's names; it has no
- *     effect. In a change, an empty value removes an entry
+ * @param logAppendTime whether new events get the time of their append as their timestamp
+ * @param kafka what Kafka clients have set and expect to read back, by Kafka's names; it affects
+ *     only them. In a change, an empty value removes an entry
  */
 public record TopicSettings(
     @Nullable Duration retentionTime,
@@ -48,6 +49,7 @@ public record TopicSettings(
     @Nullable Duration localTime,
     @Nullable Long localBytes,
     @Nullable Boolean schedulePaused,
+    @Nullable Boolean logAppendTime,
     Map<String, String> kafka) {
 
   /** No time limit: events are not deleted, or not compacted, because of their age. */
@@ -75,7 +77,8 @@ public record TopicSettings(
     RETENTION_PAUSED(Boolean.class),
     LOCAL_TIME(Duration.class),
     LOCAL_BYTES(Long.class),
-    SCHEDULE_PAUSED(Boolean.class);
+    SCHEDULE_PAUSED(Boolean.class),
+    LOG_APPEND_TIME(Boolean.class);
 
     private final Class<?> type;
 
@@ -115,6 +118,7 @@ public record TopicSettings(
         compactionLagMax,
         compactionDirtyPercent,
         tombstoneRetention,
+        null,
         null,
         null,
         null,
@@ -181,6 +185,10 @@ public record TopicSettings(
     return with(Name.SCHEDULE_PAUSED, paused);
   }
 
+  public TopicSettings withLogAppendTime(boolean on) {
+    return with(Name.LOG_APPEND_TIME, on);
+  }
+
   /** Whether old events leave the nodes' disks once the backup has them. */
   public boolean tiered() {
     return (localTime != null && !localTime.isNegative())
@@ -204,6 +212,7 @@ public record TopicSettings(
         changed == Name.LOCAL_TIME ? (Duration) value : localTime,
         changed == Name.LOCAL_BYTES ? (Long) value : localBytes,
         changed == Name.SCHEDULE_PAUSED ? (Boolean) value : schedulePaused,
+        changed == Name.LOG_APPEND_TIME ? (Boolean) value : logAppendTime,
         kafka);
   }
 
@@ -229,6 +238,7 @@ public record TopicSettings(
       case LOCAL_TIME -> localTime;
       case LOCAL_BYTES -> localBytes;
       case SCHEDULE_PAUSED -> schedulePaused;
+      case LOG_APPEND_TIME -> logAppendTime;
     };
   }
 }

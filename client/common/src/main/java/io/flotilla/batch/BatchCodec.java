@@ -137,7 +137,7 @@ public final class BatchCodec {
     try {
       while (in.readTag() != 0) {
         int end = in.pushLimit(in.readRawVarint32());
-        events.add(EncodedEvents.PARSER.parseFrom(in));
+        events.add(LogAppendTime.of(batch, EncodedEvents.PARSER.parseFrom(in)));
         in.popLimit(end);
       }
     } catch (IOException e) {
@@ -172,7 +172,7 @@ public final class BatchCodec {
 
   private static List<Event> view(EventBatch batch, BatchLimits limits, boolean withHeaders) {
     if (!KafkaBatch.isIn(batch)) {
-      return new EncodedEvents(checkedPayload(batch, limits), batch.getEventCount());
+      return new EncodedEvents(checkedPayload(batch, limits), batch.getEventCount(), batch);
     }
     checkCrc(batch);
     return new RecordEvents(batch, withHeaders);

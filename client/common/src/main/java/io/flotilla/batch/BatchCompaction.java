@@ -87,7 +87,7 @@ public final class BatchCompaction {
 
   private static StoredBatch compacted(StoredBatch stored, List<Integer> deltas, EventBatch rest) {
     return stored.toBuilder()
-        .setBatch(rest)
+        .setBatch(LogAppendTime.keep(stored.getBatch(), rest))
         .setOffsetSpan((int) (BatchOffsets.next(stored) - stored.getBaseOffset()))
         .clearOffsetDeltas()
         .addAllOffsetDeltas(deltas)

@@ -5,6 +5,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.Parser;
 import io.flotilla.proto.types.v1.Event;
+import io.flotilla.proto.types.v1.EventBatch;
 import java.io.IOException;
 import java.util.AbstractList;
 import java.util.RandomAccess;
@@ -18,11 +19,18 @@ final class EncodedEvents extends AbstractList<Event> implements RandomAccess {
   /** An unknown field of two bytes would become hundreds of bytes of objects. */
   static final Parser<Event> PARSER = DiscardUnknownFieldsParser.wrap(Event.parser());
 
+  private final EventBatch header;
   private final ByteString plain;
   private final int[] begins;
   private final int[] ends;
 
   EncodedEvents(ByteString plain, int count) {
+    this(plain, count, EventBatch.getDefaultInstance());
+  }
+
+  /** The events get the header's time if it has a {@link LogAppendTime}. */
+  EncodedEvents(ByteString plain, int count, EventBatch header) {
+    this.header = header;
     this.plain = plain;
     this.begins = new int[count];
     this.ends = new int[count];
@@ -49,7 +57,7 @@ final class EncodedEvents extends AbstractList<Event> implements RandomAccess {
     CodedInputStream in = bytes(index).newCodedInput();
     in.enableAliasing(true);
     try {
-      return PARSER.parseFrom(in);
+      return LogAppendTime.of(header, PARSER.parseFrom(in));
     } catch (IOException e) {
       throw BadBatchException.corrupt(
           "event " + index + " of the payload cannot be read: " + e.getMessage());

@@ -154,7 +154,7 @@ public final class KafkaBatch {
       throw BadBatchException.corrupt("the record batch fails its checksum");
     }
     if ((header.getShort(ATTRIBUTES_AT) & ~(CODEC_BITS | TRANSACTIONAL_BIT)) != 0) {
-      throw BadBatchException.invalid("control batches and LogAppendTime are not supported");
+      throw BadBatchException.invalid("a producer may not send control batches or LogAppendTime");
     }
     int lastDelta = header.getInt(LAST_DELTA_AT);
     if (count() < 1 || lastDelta != count() - 1) {
@@ -201,7 +201,8 @@ public final class KafkaBatch {
   RecordCursor open(EventBatch stored) {
     int size = stored.getUncompressedBytes() - HEADER_BYTES;
     ByteString plain = KafkaCodecs.open(codec(), records(), size, size, bytes -> {});
-    return new RecordCursor(plain, baseTimestampMs(), stored.getMaxTimestampUnixMs());
+    return new RecordCursor(plain, baseTimestampMs(), stored.getMaxTimestampUnixMs())
+        .replacingTimestamps(stored.getLogAppendTime());
   }
 
   /**
@@ -266,7 +267,7 @@ public final class KafkaBatch {
     return batch.putInt(CRC_AT, crc(UnsafeByteOperations.unsafeWrap(batch)));
   }
 
-  private static int crc(ByteString batch) {
+  static int crc(ByteString batch) {
     CRC32C crc = new CRC32C();
     BatchChecksum.update(crc, batch.substring(ATTRIBUTES_AT));
     return (int) crc.getValue();

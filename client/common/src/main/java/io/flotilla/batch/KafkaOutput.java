@@ -2,6 +2,7 @@ package io.flotilla.batch;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.Header;
@@ -19,6 +20,8 @@ public record KafkaOutput(List<ByteBuffer> parts, int bytes, int records, long n
 
   /** Transactional and control. */
   private static final short MARKER_ATTRIBUTES = 0x30;
+
+  private static final int LOG_APPEND_TIME_BIT = 8;
 
   /** The key and the value of a marker that aborts, in version 0. */
   private static final Event ABORT =
@@ -47,7 +50,7 @@ public record KafkaOutput(List<ByteBuffer> parts, int bytes, int records, long n
       StoredBatch stored, long from, int bytesMax, boolean zstd, BatchLimits limits) {
     EventBatch batch = stored.getBatch();
     if (!KafkaBatch.isIn(batch)) {
-      return ofEvents(stored, from, bytesMax, BatchCodec.view(batch, limits));
+      return ofEvents(stored, from, bytesMax, BatchCodec.view(batch, limits)).withTimeOf(batch);
     }
     KafkaBatch sent = KafkaBatch.in(batch);
     ByteString bytes =
@@ -60,10 +63,32 @@ public record KafkaOutput(List<ByteBuffer> parts, int bytes, int records, long n
             .putInt(bytes.size() - KafkaBatch.LEADER_EPOCH_AT)
             .putInt(-1);
     return new KafkaOutput(
-        List.of(front.flip(), bytes.substring(KafkaBatch.MAGIC_AT).asReadOnlyByteBuffer()),
-        bytes.size(),
-        batch.getEventCount(),
-        BatchOffsets.next(stored));
+            List.of(front.flip(), bytes.substring(KafkaBatch.MAGIC_AT).asReadOnlyByteBuffer()),
+            bytes.size(),
+            batch.getEventCount(),
+            BatchOffsets.next(stored))
+        .withTimeOf(batch);
+  }
+
+  /** Marks the batch as LogAppendTime if the stored one has that. Copies only the header. */
+  private KafkaOutput withTimeOf(EventBatch stored) {
+    if (!stored.getLogAppendTime()) {
+      return this;
+    }
+    ByteString all = ByteString.EMPTY;
+    for (ByteBuffer part : parts) {
+      all = all.concat(UnsafeByteOperations.unsafeWrap(part));
+    }
+    ByteString rest = all.substring(KafkaBatch.HEADER_BYTES);
+    ByteBuffer header = ByteBuffer.wrap(all.substring(0, KafkaBatch.HEADER_BYTES).toByteArray());
+    int attributes = header.getShort(KafkaBatch.ATTRIBUTES_AT) | LOG_APPEND_TIME_BIT;
+    header
+        .putShort(KafkaBatch.ATTRIBUTES_AT, (short) attributes)
+        .putLong(KafkaBatch.MAX_TIMESTAMP_AT, stored.getMaxTimestampUnixMs());
+    header.putInt(
+        KafkaBatch.CRC_AT, KafkaBatch.crc(UnsafeByteOperations.unsafeWrap(header).concat(rest)));
+    return new KafkaOutput(
+        List.of(header, rest.asReadOnlyByteBuffer()), bytes, records, nextOffset);
   }
 
   private static KafkaOutput ofEvents(

@@ -27,6 +27,7 @@ final class RecordCursor {
   private final ByteBuffer in;
   private final long baseTimestampMs;
   private final long missingTimestampMs;
+  private boolean replacesTimestamps;
   private int at;
   private int deltaAt;
   private int afterDeltaAt;
@@ -43,6 +44,12 @@ final class RecordCursor {
     this.in = plain.asReadOnlyByteBuffer().slice();
     this.baseTimestampMs = baseTimestampMs;
     this.missingTimestampMs = missingTimestampMs;
+  }
+
+  /** Whether every timestamp is replaced like a missing one. */
+  RecordCursor replacingTimestamps(boolean all) {
+    replacesTimestamps = all;
+    return this;
   }
 
   /** Makes {@link #next} read the record that starts here. */
@@ -63,7 +70,7 @@ final class RecordCursor {
     bodyAt = at;
     var unusedAttributes = nextByte();
     timestampMs = baseTimestampMs + varint(Long.SIZE);
-    timestampMs = timestampMs == -1 ? missingTimestampMs : timestampMs;
+    timestampMs = replacesTimestamps || timestampMs == -1 ? missingTimestampMs : timestampMs;
     deltaAt = at;
     offsetDelta = (int) varint(Integer.SIZE);
     afterDeltaAt = at;

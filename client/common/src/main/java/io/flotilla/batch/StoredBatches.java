@@ -101,7 +101,8 @@ public final class StoredBatches {
           kafka != null
               ? kafka.part(batch, some, from, part.getOffsetSpan())
               : part(some, end - first);
-      parts.add(part.setBatch(BatchCodec.compressForStorage(plain)).build());
+      parts.add(
+          part.setBatch(BatchCodec.compressForStorage(LogAppendTime.keep(batch, plain))).build());
     }
     return parts;
   }

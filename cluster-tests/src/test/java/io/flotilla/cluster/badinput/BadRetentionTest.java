@@ -5,14 +5,12 @@ import static io.flotilla.cluster.badinput.BadRequest.TOPIC;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND;
-import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_POLICY_VIOLATION;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION;
 
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.AlterTopicRequest;
-import io.flotilla.proto.v1.Cleanup;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.TopicSettings;
 import io.flotilla.proto.v1.TrimPartitionRequest;
@@ -74,10 +72,6 @@ class BadRetentionTest {
         alter(r -> r.setPartitions(-1), ERROR_REASON_INVALID_ARGUMENT),
         alter(r -> r.setPartitions(PARTITIONS - 1), ERROR_REASON_INVALID_ARGUMENT),
         alter(r -> r.setPartitions(5_001), ERROR_REASON_INVALID_ARGUMENT),
-        alter(
-            r ->
-                r.setPartitions(PARTITIONS + 1).getSetBuilder().setCleanup(Cleanup.CLEANUP_COMPACT),
-            ERROR_REASON_POLICY_VIOLATION),
         alter(r -> r.addResetSettings("retention"), ERROR_REASON_INVALID_ARGUMENT),
         alter(r -> r.setSet(week).addResetSettings("retention_ms"), ERROR_REASON_INVALID_ARGUMENT),
         alter(

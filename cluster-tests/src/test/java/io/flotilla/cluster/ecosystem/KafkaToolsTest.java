@@ -160,8 +160,7 @@ class KafkaToolsTest {
     assertThat(run("kafka-configs.sh --topic prices --describe"))
         .contains(" cleanup.policy=compact,delete ", " segment.ms=600000 ")
         .doesNotContain("retention.ms");
-    assertThat(
-            programs.fail(connected(alter + "--add-config message.timestamp.type=LogAppendTime")))
+    assertThat(programs.fail(connected(alter + "--add-config message.timestamp.type=ArrivalTime")))
         .contains("InvalidConfigurationException", "message.timestamp.type");
     assertThat(run("kafka-configs.sh --broker 1 --describe --all")).contains(" num.partitions=1 ");
   }

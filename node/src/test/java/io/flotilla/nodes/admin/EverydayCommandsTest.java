@@ -352,11 +352,10 @@ class EverydayCommandsTest {
   }
 
   @Test
-  void aGrownTopicSaysWhyItCannotBeCompacted() {
+  void aGrownTopicCanBeCompacted() {
     run(0, "topic create grown");
     run(0, "topic alter grown --partitions 2 --yes");
-    assertThat(run(1, "topic alter grown --set cleanup=compact"))
-        .contains("has grown from 1 to 2 partitions");
+    assertThat(run(0, "topic alter grown --set cleanup=compact")).contains("compact");
   }
 
   @Test

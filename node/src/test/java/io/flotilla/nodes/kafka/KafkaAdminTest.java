@@ -121,14 +121,15 @@ class KafkaAdminTest {
     expected.put(new NewTopic("wide", 1, (short) 4), "INVALID_REPLICATION_FACTOR.*allows 1 to 3");
     expected.put(new NewTopic("none", 0, (short) 1), "INVALID_PARTITIONS");
     expected.put(new NewTopic("many", 5_001, (short) 1), "INVALID_PARTITIONS");
-    expected.put(new NewTopic("placed", Map.of(0, List.of(1, 2))), "INVALID_REPLICA_ASSIGNMENT");
+    expected.put(new NewTopic("placed", Map.of(0, List.of(1))), "INVALID_REPLICA_ASSIGNMENT");
+    expected.put(new NewTopic("pair", Map.of(0, List.of(1, 2))), "NONE");
     expected.put(topic("__coordinators", Map.of()), "INVALID_TOPIC_EXCEPTION.*Reserved");
     expected.put(topic("a", Map.of("no.such", "1")), "INVALID_CONFIG.*no.such");
     expected.put(
         topic("lag", Map.of("max.compaction.lag.ms", "5000", "min.compaction.lag.ms", "60000")),
         "INVALID_CONFIG.*min.compaction.lag.ms, which is 60000");
     expected.put(topic("b", Map.of("segment.ms", "soon")), "INVALID_CONFIG");
-    expected.put(topic("c", Map.of("message.timestamp.type", "LogAppendTime")), "INVALID_CONFIG");
+    expected.put(topic("c", Map.of("unclean.leader.election.enable", "true")), "INVALID_CONFIG");
     expected.put(topic("d", Map.of("min.insync.replicas", "3")), "INVALID_CONFIG.*2 of 3");
     expected.put(
         topic("e", Map.of("max.message.bytes", "9999999")), "INVALID_CONFIG.*batch.max-bytes");
@@ -200,7 +201,7 @@ class KafkaAdminTest {
 
     assertThat(outcome(results.get("p1"))).isEqualTo("NONE");
     assertThat(outcome(results.get("p2"))).startsWith("INVALID_PARTITIONS");
-    assertThat(outcome(results.get("p3"))).startsWith("POLICY_VIOLATION").contains("compacted");
+    assertThat(outcome(results.get("p3"))).isEqualTo("NONE");
     for (int limit : List.of(1, 3, 5)) {
       var options =
           new DescribeTopicsOptions()
@@ -209,7 +210,7 @@ class KafkaAdminTest {
       var topics = admin.describeTopics(List.of("p2", "p1", "p3"), options).allTopicNames().get();
       assertThat(new TreeMap<>(topics).values())
           .map(topic -> topic.partitions().stream().map(one -> one.partition()).toList())
-          .containsExactly(List.of(0, 1, 2, 3, 4), List.of(0, 1), List.of(0, 1));
+          .containsExactly(List.of(0, 1, 2, 3, 4), List.of(0, 1), List.of(0, 1, 2));
       assertThat(topics.values()).allMatch(topic -> topic.authorizedOperations().size() == 8);
     }
   }
@@ -300,5 +301,13 @@ class KafkaAdminTest {
         .flatMap(folder -> Stream.ofNullable(folder.replicaInfos().get(partition)))
         .map(replica -> replica.size())
         .toList();
+  }
+
+  @Test
+  void twoReplicasBecomeThree() throws Exception {
+    create(new NewTopic("two", 6, (short) 2).configs(Map.of("min.insync.replicas", "1")));
+    assertThat(metadata(1, "two", false).partitions())
+        .hasSize(6)
+        .allMatch(one -> one.replicaNodes().size() == 3);
   }
 }

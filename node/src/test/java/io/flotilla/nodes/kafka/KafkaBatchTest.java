@@ -14,6 +14,8 @@ import io.flotilla.batch.EventLists;
 import io.flotilla.batch.KafkaBatch;
 import io.flotilla.batch.KafkaBatchFuzzer;
 import io.flotilla.batch.KafkaOutput;
+import io.flotilla.batch.LogAppendTime;
+import io.flotilla.batch.StoredBatches;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
@@ -279,5 +281,27 @@ class KafkaBatchTest {
   /** We replace the timestamp -1. */
   private static Event timeless(Event event) {
     return event.toBuilder().clearTimestampUnixMs().build();
+  }
+
+  @Test
+  void theBrokersTimeSurvivesCompactionSplittingAndConversion() {
+    StoredBatch kafka = stored(written("zstd", 100, 10));
+    for (StoredBatch sent : List.of(kafka, new EventLists(kafka, 0, LIMITS).next(1 << 20))) {
+      StoredBatch timed = sent.toBuilder().setBatch(LogAppendTime.set(sent.getBatch(), 7)).build();
+      StoredBatch rest =
+          Objects.requireNonNull(BatchCompaction.without(timed, at -> at % 2 == 0, LIMITS));
+      List<StoredBatch> all = new ArrayList<>(List.of(timed, rest));
+      all.addAll(StoredBatches.split(rest, 500));
+      for (StoredBatch one : all) {
+        MemoryRecords records = joined(KafkaOutput.of(one, 0, 1 << 20, false, LIMITS));
+        assertThat(StoredBatches.isSound(one)).isTrue();
+        assertThat(records.batches()).allMatch(batch -> batch.timestampType().id == 1);
+        assertThat(read(records).values())
+            .containsExactlyElementsOf(BatchCodec.decode(one.getBatch(), LIMITS))
+            .allMatch(event -> event.getTimestampUnixMs() == 7);
+      }
+    }
+    var damaged = kafka.getBatch().toBuilder().setEventCount(1).build();
+    assertThat(BatchCodec.crcMatches(LogAppendTime.set(damaged, 7))).isFalse();
   }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.node.kafka.admin.TopicFit;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.AlterTopicRequest;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
@@ -106,7 +107,7 @@ class KafkaSettingsTest {
                 "cleanup.policy",
                 "compact",
                 "min.insync.replicas",
-                "1",
+                "2",
                 "unclean.leader.election.enable",
                 "false"),
             "__debezium-history",
@@ -115,6 +116,8 @@ class KafkaSettingsTest {
             Map.of(
                 "compression.type",
                 "lz4",
+                "message.timestamp.type",
+                "LogAppendTime",
                 "max.message.bytes",
                 "1048588",
                 "min.cleanable.dirty.ratio",
@@ -216,7 +219,15 @@ class KafkaSettingsTest {
     cluster.nodes.flotilla(0, "topic", "alter", "both", "--set", "retention.paused=true");
     assertThat(own("both"))
         .isEqualTo(
-            Map.of("segment.ms", "5", "retention.ms", "3600000", "max.message.bytes", "1024"));
+            Map.of(
+                "segment.ms",
+                "5",
+                "retention.ms",
+                "3600000",
+                "max.message.bytes",
+                "1024",
+                "compression.type",
+                "uncompressed"));
     assertThat(cluster.nodes.flotilla(0, "topic", "describe", "both"))
         .contains("kafka:segment.ms=5", "message.bytes.max=1KiB");
 
@@ -240,7 +251,7 @@ class KafkaSettingsTest {
     }
     assertThat(own("both")).isEqualTo(Map.of("flush.ms", "7"));
     assertThat(cluster.nodes.flotilla(0, "topic", "describe", "both"))
-        .contains("compress=false", "retention.paused=true");
+        .contains("retention.paused=true");
   }
 
   @Test
@@ -266,5 +277,38 @@ class KafkaSettingsTest {
       assertThatThrownBy(() -> producer.publish("small", Event.of("x".repeat(5_000))).join())
           .hasMessageContaining("max.message.bytes is 1000");
     }
+  }
+
+  @Test
+  void theLocalRetentionIsSuspendedWhileRemoteStorageIsOff() throws Exception {
+    create(topic("tiers", Map.of("local.retention.ms", "5000", "remote.storage.enable", "false")));
+    for (boolean on : List.of(false, true, false)) {
+      var change = List.of(edit(OpType.SET, "remote.storage.enable", "" + on));
+      admin.incrementalAlterConfigs(Map.of(resource("tiers"), change)).all().get();
+      assertThat(own("tiers")).containsEntry("local.retention.ms", "5000");
+      assertThat(cluster.nodes.flotilla(0, "topic", "describe", "tiers").contains("local.time=5s"))
+          .isEqualTo(on);
+    }
+  }
+
+  @Test
+  void aTopicIsJudgedWithoutAClusterAsTheClusterDoes() {
+    Map<Map<String, String>, Boolean> fits =
+        Map.of(
+            Map.of("confluent.value.schema.validation", "false", "min.insync.replicas", "2"), true,
+            Map.of("confluent.value.schema.validation", "true"), false,
+            Map.of("cleanup.policy", ""), false,
+            Map.of("cleanup.policy", "compact", "local.retention.ms", "5"), true,
+            Map.of("cleanup.policy", "compact", "remote.storage.enable", "true"), false,
+            Map.of("min.compaction.lag.ms", "9000"), true,
+            Map.of("min.compaction.lag.ms", "9000", "max.compaction.lag.ms", "5000"), false);
+    fits.forEach(
+        (settings, fit) -> {
+          var created = admin.createTopics(List.of(topic("fit" + settings.hashCode(), settings)));
+          assertThat(outcome(created.all())).startsWith(fit ? "NONE" : "INVALID_CONFIG");
+          assertThat(TopicFit.of(settings, 1, 1).refusals()).hasSize(fit ? 0 : 1);
+        });
+    assertThat(IntStream.rangeClosed(1, 6).map(asked -> TopicFit.of(Map.of(), asked, 6).replicas()))
+        .containsExactly(1, 3, 3, 5, 5, 6);
   }
 }

@@ -87,7 +87,7 @@ final class TopicWire {
     var settings =
         new TopicSettings(
             null, null, null, null, null, null, null, null, null, null, null, null, null, null,
-            kafka);
+            null, kafka);
     for (Name name : Name.values()) {
       FieldDescriptor field = field(name);
       Object value = name == Name.CLEANUP ? cleanup(wire.getCleanup()) : wire.getField(field);

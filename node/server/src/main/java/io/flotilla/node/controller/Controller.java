@@ -301,7 +301,7 @@ public final class Controller {
 
   /** Adds the Raft groups for new partitions. */
   private AlterTopic placed(MetadataImage now, TopicInfo topic, AlterTopic change) {
-    if (SettingRules.added(topic, change) == 0) {
+    if (SettingRules.added(topic, change, now.featureLevel()) == 0) {
       return change;
     }
     var unused = eligibleNodes(now, topic.replicationFactor()); // Throws if too few have space.

@@ -5,8 +5,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers of a coordinator that only Kafka clients know. Each has the name of Kafka's error. It
- * travels in the metadata of a {@link FlotillaException}, also between nodes.
+ * Errors that only Kafka clients know. Each has the name of Kafka's error. It travels in the
+ * metadata of a {@link FlotillaException}, also between nodes.
  */
 public enum KafkaRefusal {
   COORDINATOR_LOAD_IN_PROGRESS,
@@ -18,6 +18,7 @@ public enum KafkaRefusal {
   INVALID_PRODUCER_ID_MAPPING,
   INVALID_REGULAR_EXPRESSION,
   INVALID_SESSION_TIMEOUT,
+  INVALID_TIMESTAMP,
   INVALID_TRANSACTION_TIMEOUT,
   MESSAGE_TOO_LARGE,
   NOT_COORDINATOR,

@@ -49,6 +49,7 @@ class FeatureLevelTest {
           Map.entry("StoredTopicSettings.local_bytes", 3),
           Map.entry("StoredTopicSettings.retention_paused", 3),
           Map.entry("StoredTopicSettings.schedule_paused", 3),
+          Map.entry("StoredTopicSettings.log_append_time", 3),
           Map.entry("StoredTopicSettings.compress", 3),
           Map.entry("StoredTopicSettings.message_bytes_max", 3),
           Map.entry("StoredTopicSettings.kafka_settings", 3));

@@ -32,7 +32,8 @@ final class SettingText {
           + " backup=false: leave the topic out of the backup, only at creation."
           + " retention.paused=true: remove no events. local.time=6h, local.bytes=10GiB: keep only"
           + " that much on the nodes, and older events only in the backup."
-          + " schedule.paused=true: publish no scheduled events. Repeatable.";
+          + " schedule.paused=true: publish no scheduled events."
+          + " log.append.time=true: timestamps are the broker's time. Repeatable.";
 
   private static final String UNLIMITED = "unlimited";
   private static final List<String> UNITS = List.of("B", "KiB", "MiB", "GiB", "TiB");
@@ -132,7 +133,7 @@ final class SettingText {
     if (value == null) {
       return switch (name) {
         case LOCAL_TIME, LOCAL_BYTES -> UNLIMITED;
-        case SCHEDULE_PAUSED -> "false";
+        case SCHEDULE_PAUSED, LOG_APPEND_TIME -> "false";
         default -> "?";
       };
     }

@@ -212,6 +212,7 @@ final class AtomicWrites {
     LeaderCompression compression = local == null ? new LeaderCompression() : local.compression();
     EventBatch batch = share.topic.compresses() ? compression.compress(plain) : plain;
     context.account().reserve(batch.getPayload().size());
+    share.append.setLogAppendTime(share.topic.settings().getLogAppendTime());
     atomic.addWritesBuilder().setPartitionId(id.toLong()).setAppend(share.append.setBatch(batch));
     atomic
         .getCallBuilder()

@@ -174,7 +174,7 @@ final class BatchAppend {
 
   private void append(TopicInfo topic, Partition partition) {
     if (command == null) {
-      command = command(content(topic, partition));
+      command = command(topic, content(topic, partition));
     }
     if (isTransactional()) {
       TransactionPermit valid = permit().valid();
@@ -264,12 +264,18 @@ final class BatchAppend {
     PublishChecks.transaction(batch, sent);
     KafkaBatch.Checked checked =
         sender.context.growing(
-            sender.node.overdraft(), reserve -> sent.check(limits, Time.SYSTEM.unixMs(), reserve));
+            sender.node.overdraft(),
+            reserve -> {
+              long nowMs = Time.SYSTEM.unixMs();
+              KafkaBatch.Checked valid = sent.check(limits, nowMs, reserve);
+              TimestampLimits.check(topic, valid.batch(), limits, nowMs);
+              return valid;
+            });
     PublishChecks.keys(topic, checked.firstWithoutKey());
     return checked.batch();
   }
 
-  private AppendBatch command(EventBatch content) {
+  private AppendBatch command(TopicInfo topic, EventBatch content) {
     AppendBatch.Builder append = AppendBatch.newBuilder().setBatch(content).setFirstSequence(-1);
     if (producer != null && batch.hasFirstSequence()) {
       append
@@ -280,7 +286,7 @@ final class BatchAppend {
           .setFirstSequence(batch.getFirstSequence())
           .setSequenceGaps(batch.getSequenceGaps());
     }
-    return append.build();
+    return append.setLogAppendTime(topic.settings().getLogAppendTime()).build();
   }
 
   private void end(CompletableFuture<Ack> outcome) {

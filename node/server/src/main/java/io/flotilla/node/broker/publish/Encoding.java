@@ -26,7 +26,7 @@ final class Encoding {
   /** The events of a batch, encoded. */
   static EventBatch of(PublishBatch batch, BatchLimits limits) {
     return batch.hasEncoded()
-        ? batch.getEncoded().toBuilder().clearCompressedByLeader().build()
+        ? batch.getEncoded().toBuilder().clearCompressedByLeader().clearLogAppendTime().build()
         : encode(stamp(batch.getEvents().getEventsList(), Time.SYSTEM.unixMs()), limits);
   }
 

@@ -122,7 +122,9 @@ final class RecordAppend {
         ack -> {
           request.session().firstBatches.acknowledged(id, records);
           long repeatedTimeMs = ack.getDuplicate() ? records.maxTimestampMs() : -1;
-          return new Outcome(ack.getFirstOffset(), logStartOffset(), repeatedTimeMs, null);
+          long timeMs =
+              topic.settings().getLogAppendTime() ? ack.getAppendTimeUnixMs() : repeatedTimeMs;
+          return new Outcome(ack.getFirstOffset(), logStartOffset(), timeMs, null);
         });
   }
 

@@ -51,13 +51,14 @@ public final class RecordPublishApi {
   /**
    * What happened to a part. The offsets are -1 if they are not known.
    *
-   * @param repeatedTimeMs the largest timestamp of a batch that was appended before; otherwise -1
+   * @param timestampMs the largest timestamp of a batch that has LogAppendTime, or was appended
+   *     before; otherwise -1
    * @param failure null if the batch was appended, now or before
    */
   public record Outcome(
       long firstOffset,
       long logStartOffset,
-      long repeatedTimeMs,
+      long timestampMs,
       @Nullable FlotillaException failure) {}
 
   /**

@@ -5,17 +5,19 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.batch.EventLists;
 import io.flotilla.batch.KafkaBatch;
+import io.flotilla.batch.LogAppendTime;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.partition.LogCursor;
 import io.flotilla.node.partition.ReadResult;
+import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.ArrayList;
 import java.util.List;
 
 /** The form in which a reader takes stored batches. */
 enum ReadFormat {
-  /** Event lists, without the leader's compression. */
+  /** Event lists, without the leader's compression, and with each timestamp in its event. */
   AS_SENT,
   /** Event lists, which the leader may have compressed. */
   EVENT_LISTS,
@@ -30,11 +32,15 @@ enum ReadFormat {
   ReadResult read(LogCursor cursor, int bytesMax, HeapCharge heap) {
     long from = cursor.position();
     ReadResult read = cursor.next(bytesMax);
-    if (this != AS_STORED && read.batches().stream().anyMatch(ReadFormat::isKafka)) {
+    if (this != AS_STORED && read.batches().stream().anyMatch(this::converts)) {
       read = eventLists(read, from, bytesMax, heap);
       cursor.seek(read.nextOffset());
     }
     return this == AS_SENT ? read.asSent() : read;
+  }
+
+  private boolean converts(StoredBatch stored) {
+    return isKafka(stored) || (this == AS_SENT && stored.getBatch().getLogAppendTime());
   }
 
   private static boolean isKafka(StoredBatch stored) {
@@ -45,7 +51,7 @@ enum ReadFormat {
    * Converted batches are larger, so the result may end earlier. The first one may always take a
    * whole read: each further read of it decompresses it again.
    */
-  private static ReadResult eventLists(ReadResult read, long from, int bytesMax, HeapCharge heap) {
+  private ReadResult eventLists(ReadResult read, long from, int bytesMax, HeapCharge heap) {
     List<StoredBatch> lists = new ArrayList<>();
     long left = Math.max(1, bytesMax);
     long next = from;
@@ -56,8 +62,10 @@ enum ReadFormat {
       }
       int capacity = (int) (lists.isEmpty() ? Math.max(left, Fetches.READ_BYTES) : left);
       List<StoredBatch> pieces =
-          isKafka(stored)
-              ? heap.during(plainBytes, () -> pieces(stored, from, capacity))
+          converts(stored)
+              ? heap.during(
+                  isKafka(stored) ? plainBytes : 2L * plainBytes,
+                  () -> pieces(stored, from, capacity))
               : List.of(stored);
       lists.addAll(pieces);
       left -= isKafka(stored) ? FetchRelay.bytes(pieces) : plainBytes;
@@ -72,6 +80,10 @@ enum ReadFormat {
   private static List<StoredBatch> pieces(StoredBatch stored, long from, int bytesMax) {
     List<StoredBatch> pieces = new ArrayList<>();
     try {
+      if (!isKafka(stored)) {
+        EventBatch rewritten = LogAppendTime.inEvents(stored.getBatch(), BatchLimits.defaults());
+        return List.of(stored.toBuilder().setBatch(rewritten).build());
+      }
       EventLists lists = new EventLists(stored, from, BatchLimits.defaults());
       long left = bytesMax;
       do {

@@ -139,6 +139,8 @@ public final class ScheduleTimer implements AutoCloseable {
 
   private void propose(Partition partition, PublishDue.Builder step, long nowMs) {
     long begin = System.nanoTime();
+    TopicInfo topic = image.get().topic(partition.id().topicId());
+    step.setLogAppendTime(topic != null && topic.settings().getLogAppendTime());
     PartitionCommand command =
         partition.command().setPublishDue(step).setAgreedTimeUnixMs(nowMs).build();
     var unused =

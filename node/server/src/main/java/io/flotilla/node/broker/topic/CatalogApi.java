@@ -101,6 +101,10 @@ public final class CatalogApi {
       return image.nodes().keySet();
     }
 
+    public int undrainedNodes() {
+      return (int) image.nodes().values().stream().filter(node -> !node.draining()).count();
+    }
+
     /** Throws PERMISSION_DENIED unless the caller may do this to the cluster. */
     public void requireCluster(Operation operation) {
       context.caller().require(operation, Resource.RESOURCE_CLUSTER, "");

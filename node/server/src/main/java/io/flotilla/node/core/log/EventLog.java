@@ -2,6 +2,7 @@ package io.flotilla.node.core.log;
 
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
+import io.flotilla.batch.LogAppendTime;
 import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Keys;
@@ -131,7 +132,10 @@ public final class EventLog {
             .setBaseOffset(firstOffset)
             .setHistory(history)
             .setAppendTimeUnixMs(timeMs)
-            .setBatch(append.getBatch())
+            .setBatch(
+                append.getLogAppendTime()
+                    ? LogAppendTime.set(append.getBatch(), timeMs)
+                    : append.getBatch())
             .setProducerId(append.getProducerId())
             .setProducerEpoch(append.getProducerEpoch())
             .setFirstSequence(append.getFirstSequence())
@@ -301,8 +305,8 @@ public final class EventLog {
       appended.add(stored);
     }
     long maxTimestamp = events.getBatch().getMaxTimestampUnixMs();
-    // The time index caps the producer's timestamp at the append time.
-    times.appended(firstOffset, Math.min(maxTimestamp, timeMs), batch);
+    long indexedMs = TimeSearch.timeOf(events, maxTimestamp);
+    times.appended(firstOffset, indexedMs, batch);
     PartitionState.Builder next = new LogMarks(prefix, batch).beforeAppend(state).toBuilder();
     if (state.hasTransactions() && !events.getTransactional()) {
       next.getTransactionsBuilder().setCommittedEndOffset(BatchOffsets.next(events));
@@ -310,6 +314,7 @@ public final class EventLog {
     state =
         next.setNextOffset(BatchOffsets.next(events))
             .setMaxTimestampUnixMs(Math.max(maxTimestamp, state.getMaxTimestampUnixMs()))
+            .setTimeLeadMs(Math.max(indexedMs - timeMs, state.getTimeLeadMs()))
             .setLastAppendTimeUnixMs(timeMs)
             .setLogTimeMs(logTimeMs)
             .setLogTimeCountedUnixMs(Math.max(timeMs, state.getLogTimeCountedUnixMs()))

@@ -223,13 +223,11 @@ public final class LogReader {
   /** {@link #firstAtOrAfter} as a search. If {@link EvictedBlocks} throws, it can be continued. */
   public Supplier<@Nullable TimeHit> searchFirst(
       long timestampMs, long end, BatchLimits limits, HeapCharge heap) {
-    long from = searchStart(timestampMs);
     PartitionState state = state();
+    long appendedMs = Math.max(0, timestampMs) - state.getTimeLeadMs(); // No match is older.
+    long from = searchStart(appendedMs);
     if (EvictedPart.contains(state, from) && state.getClockAheadBelowOffset() == 0) {
-      from =
-          evicted
-              .around(timestampMs, from, end, state)
-              .from(); // No event is later than its append.
+      from = evicted.around(appendedMs, from, end, state).from();
     }
     TimeSearch search = new TimeSearch(this, view, prefix, limits, heap, from, end);
     return () -> search.firstAtOrAfter(timestampMs);

@@ -7,6 +7,7 @@ import io.flotilla.batch.BadBatchException;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
+import io.flotilla.batch.KafkaBatch;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.store.Keys;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the earliest event at or after a given time, between the log start and an end offset. An
- * event's time is its timestamp, or its append time if that is earlier. Confined to one thread.
+ * event's time is given by {@link #timeOf}. Confined to one thread.
  *
  * <p>Descends the blocks of table TIMES from left to right, from the root block down to the
  * batches. Skips every block whose maximum is below the time, and reads at most 256 rows per level.
@@ -30,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class TimeSearch {
   private static final int EVICTED_BYTES = 1 << 20;
+
+  /** How far ahead of its clock Kafka 4 accepts a timestamp by default. */
+  private static final long KAFKA_LEAD_MS_MAX = 3_600_000;
 
   private final LogReader log;
   private final View view;
@@ -57,6 +61,12 @@ final class TimeSearch {
     this.heap = heap;
     this.logStart = logStart;
     this.end = end;
+  }
+
+  /** Caps a timestamp near its append, or one event of a far future would match every search. */
+  static long timeOf(StoredBatch stored, long timestampMs) {
+    long leadMs = KafkaBatch.isIn(stored.getBatch()) ? KAFKA_LEAD_MS_MAX : 0;
+    return Math.min(timestampMs, stored.getAppendTimeUnixMs() + leadMs);
   }
 
   @Nullable TimeHit firstAtOrAfter(long timestampMs) {
@@ -148,7 +158,7 @@ final class TimeSearch {
 
   private @Nullable TimeHit inBatch(StoredBatch stored) {
     EventBatch batch = stored.getBatch();
-    return Math.min(batch.getMaxTimestampUnixMs(), stored.getAppendTimeUnixMs()) < wanted
+    return timeOf(stored, batch.getMaxTimestampUnixMs()) < wanted
         ? null
         : heap.during(batch.getUncompressedBytes(), () -> inEvents(stored)).orElse(null);
   }
@@ -163,7 +173,7 @@ final class TimeSearch {
     for (int i = BatchOffsets.indexOf(stored, logStart); i < events.size(); i++) {
       long offset = BatchOffsets.of(stored, i);
       long timestampMs = events.get(i).getTimestampUnixMs();
-      if (offset < end && Math.min(timestampMs, stored.getAppendTimeUnixMs()) >= wanted) {
+      if (offset < end && timeOf(stored, timestampMs) >= wanted) {
         return Optional.of(new TimeHit(offset, timestampMs));
       }
     }

@@ -199,7 +199,7 @@ public final class SettingRules {
   }
 
   /** Returns how many partitions a change adds. Rejects a change that the topic does not allow. */
-  public static int added(TopicInfo topic, AlterTopic change) {
+  public static int added(TopicInfo topic, AlterTopic change, int featureLevel) {
     if (topic.restoring().getRestore() != change.getRestore()) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_POLICY_VIOLATION,
@@ -221,15 +221,12 @@ public final class SettingRules {
               .formatted(wanted, topic.name(), now, MetadataLimits.PARTITIONS_PER_TOPIC_MAX));
     }
     boolean grown = wanted > now || !topic.growths().isEmpty();
-    if (grown && TopicInfo.compacts(altered(topic.settings(), change))) {
-      throw new FlotillaException(
-          ErrorReason.ERROR_REASON_POLICY_VIOLATION,
-          (wanted > now
-                  ? "partitions cannot be added to a compacted topic"
-                  : "the topic cannot be compacted, because it has grown from %d to %d partitions"
-                      .formatted(topic.growths().get(0).before(), now))
-              + ": a key could be in two partitions, and its older event would never be removed."
-              + " Create a new compacted topic, and copy the events");
+    if (grown
+        && featureLevel < MetadataLimits.KAFKA_LEVEL
+        && TopicInfo.compacts(altered(topic.settings(), change))) {
+      throw refused(
+          "a topic with both compaction and added partitions needs feature level 3:"
+              + " run flotilla cluster upgrade");
     }
     return wanted - now;
   }

@@ -157,7 +157,7 @@ record TopicCommands(MetadataState state) {
   void alter(AlterTopic command, WriteBatch batch, MetadataOutcome.Builder outcome) {
     TopicInfo topic = existing(command.getName(), command.getTopicId());
     StoredTopicSettings after = SettingRules.altered(topic.settings(), command);
-    int added = SettingRules.added(topic, command);
+    int added = SettingRules.added(topic, command, state.featureLevel());
     if (command.getRestore() != 0) {
       RestoreCommands.requireImporting(command.getRestore(), state.backup());
     }

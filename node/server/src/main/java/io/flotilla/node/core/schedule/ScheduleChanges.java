@@ -103,7 +103,10 @@ public final class ScheduleChanges {
     if (command.hasImportScheduled() && !log.mayImport(at.batch())) {
       return ApplyContext.outcome(ErrorReason.ERROR_REASON_POLICY_VIOLATION);
     }
-    AppendBatch.Builder due = AppendBatch.newBuilder().setFirstSequence(Sequences.NONE);
+    AppendBatch.Builder due =
+        AppendBatch.newBuilder()
+            .setFirstSequence(Sequences.NONE)
+            .setLogAppendTime(command.getPublishDue().getLogAppendTime());
     var changes = new ScheduleChanges(log.prefix(), log.state().getSchedule(), at.batch());
     AppendOutcome outcome =
         changes.apply(

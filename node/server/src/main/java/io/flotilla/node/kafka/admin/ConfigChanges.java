@@ -143,7 +143,7 @@ record ConfigChanges(Broker broker, TopicConfigs configs) {
       throw Errors.INVALID_REQUEST.exception("the request names a setting more than once");
     }
     change.edits.forEach(edit -> apply(edit, own, view.defaults(), topic.getReplicationFactor()));
-    TopicConfigs.fitLags(own, view.defaults());
+    configs.fit(own, view.defaults(), topic.getReplicationFactor());
     if (own.build().equals(topic.getOwnSettings())) {
       return CompletableFuture.completedFuture(AlterTopicResponse.getDefaultInstance());
     }

@@ -106,7 +106,7 @@ record TopicChanges(Broker broker, TopicConfigs configs, int partitions) {
           config.value(),
           replicas);
     }
-    TopicConfigs.fitLags(request.getSettingsBuilder(), view.defaults());
+    configs.fit(request.getSettingsBuilder(), view.defaults(), replicas);
     call.reserve(TopicConfigs.DESCRIBED_BYTES);
     return call.ask(broker.topics()::createTopic, request.build())
         .thenApply(created -> result(created.getTopic(), view));
@@ -138,13 +138,19 @@ record TopicChanges(Broker broker, TopicConfigs configs, int partitions) {
     }
     return request
         .setPartitions(topic.numPartitions() == DEFAULT ? partitions : topic.numPartitions())
-        .setReplicationFactor(Math.max(0, topic.replicationFactor()));
+        .setReplicationFactor(
+            Math.max(0, TopicFit.replicasFor(topic.replicationFactor(), view.undrainedNodes())));
   }
 
-  /** The cluster places replicas itself. Only an assignment of all nodes is certain to be met. */
+  /** The cluster places replicas itself. So an assignment is met only if all nodes get one. */
   private static void requireAllNodes(Stream<List<Integer>> assignments, View view) {
     Set<Integer> nodes = view.nodes();
-    if (!assignments.allMatch(ids -> ids.size() == nodes.size() && ids.containsAll(nodes))) {
+    if (!assignments.allMatch(
+        ids ->
+            TopicFit.replicasFor(ids.size(), nodes.size()) == nodes.size()
+                && !ids.isEmpty()
+                && nodes.containsAll(ids)
+                && Set.copyOf(ids).size() == ids.size())) {
       throw Errors.INVALID_REPLICA_ASSIGNMENT.exception(
           "the cluster places replicas itself: omit the assignment, or name all nodes " + nodes);
     }

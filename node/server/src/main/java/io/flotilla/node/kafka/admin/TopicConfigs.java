@@ -9,6 +9,7 @@ import io.flotilla.kafka.wire.protocol.Errors;
 import io.flotilla.kafka.wire.requests.DescribeConfigsResponse.ConfigSource;
 import io.flotilla.kafka.wire.requests.DescribeConfigsResponse.ConfigType;
 import io.flotilla.node.kafka.admin.TopicSetting.Field;
+import io.flotilla.proto.v1.Cleanup;
 import io.flotilla.proto.v1.Topic;
 import io.flotilla.proto.v1.TopicSettings;
 import java.util.ArrayList;
@@ -29,6 +30,8 @@ record TopicConfigs(int batchBytesMax) {
 
   /** The estimated heap of one topic's settings in a response. */
   static final long DESCRIBED_BYTES = 8 << 10;
+
+  private static final List<String> LOCAL = List.of("local.retention.ms", "local.retention.bytes");
 
   /** The setting of this name, or throws INVALID_CONFIG. */
   static TopicSetting named(String name) {
@@ -61,11 +64,39 @@ record TopicConfigs(int batchBytesMax) {
     }
   }
 
+  /** Applies the rules that span settings, after all are set. Throws INVALID_CONFIG. */
+  void fit(TopicSettings.Builder own, TopicSettings defaults, int replicas) {
+    fitLags(own, defaults);
+    fitTiering(own, replicas);
+  }
+
+  /** While tiering is off, the local retention is only stored as text, and has no effect. */
+  private void fitTiering(TopicSettings.Builder own, int replicas) {
+    String remote = own.getKafkaSettingsOrDefault("remote.storage.enable", "");
+    boolean compacts = own.getCleanupValue() > Cleanup.CLEANUP_DELETE_VALUE;
+    if (compacts && remote.equals("true")) {
+      throw Errors.INVALID_CONFIG.exception("a compacted topic cannot have remote.storage.enable");
+    }
+    boolean off =
+        compacts
+            || remote.equals("false")
+            || own.getKafkaSettingsOrDefault("remote.log.copy.disable", "").equals("true");
+    for (String name : LOCAL) {
+      String text = own(own.build(), named(name), replicas);
+      if (text != null && off) {
+        clear(own, named(name));
+        own.putKafkaSettings(name, text);
+      } else if (text != null && remote.equals("true")) {
+        set(own, named(name), text, replicas);
+      }
+    }
+  }
+
   /**
    * A maximum compaction lag below our default minimum brings Kafka's default minimum, 0. Below a
    * minimum that the topic sets, it causes INVALID_CONFIG, as in Kafka.
    */
-  static void fitLags(TopicSettings.Builder own, TopicSettings defaults) {
+  private static void fitLags(TopicSettings.Builder own, TopicSettings defaults) {
     TopicSettings all = defaults.toBuilder().mergeFrom(own.build()).build();
     long max = all.getCompactionLagMaxMs();
     if (max < 0 || max >= all.getCompactionLagMinMs()) {
@@ -96,11 +127,12 @@ record TopicConfigs(int batchBytesMax) {
           "the nodes take %d at most; raise batch.max-bytes on each of them"
               .formatted(batchBytesMax));
     }
-    if (setting.name().equals(TopicSetting.IN_SYNC) && (Integer) value > majority(replicas)) {
+    if (setting.name().equals(TopicSetting.IN_SYNC)
+        && Math.min((Integer) value, replicas) > majority(replicas)) {
       throw new ConfigException(
           setting.name(),
           value,
-          "a write needs a majority of the replicas, which is %d of %d"
+          "a write needs a majority of the replicas, which is %d of %d; use that, or more replicas"
               .formatted(majority(replicas), replicas));
     }
     return value;
@@ -127,7 +159,8 @@ record TopicConfigs(int batchBytesMax) {
     Field field = setting.field();
     return field == null
         || (own.hasField(field.descriptor())
-            && own.getField(field.descriptor()).equals(field.ours().apply(value)));
+            ? own.getField(field.descriptor()).equals(field.ours().apply(value))
+            : LOCAL.contains(setting.name()));
   }
 
   private static @Nullable String ofField(TopicSettings settings, TopicSetting setting) {

@@ -8,6 +8,7 @@ import static io.flotilla.kafka.wire.config.ConfigDef.Type.LONG;
 import static io.flotilla.kafka.wire.config.ConfigDef.Type.STRING;
 
 import com.google.common.collect.ImmutableSortedMap;
+import com.google.common.collect.Streams;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.flotilla.kafka.wire.config.ConfigDef;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param byDefault null if it is not a constant, or if current versions of Kafka lack the setting
  * @param synonym the broker's setting that is its default in Kafka; empty if none is reported
  * @param effect what it does here, for DescribeConfigs and the manual
- * @param field our setting with the same meaning; null if it is only stored
+ * @param field our setting with the same meaning; null if it is only stored as text
  */
 public record TopicSetting(
     String name,
@@ -50,8 +51,16 @@ public record TopicSetting(
   private static final String SEGMENTS = "None: there are no segment files.";
   private static final String FLUSHED = "None: a write is on disk before it is acknowledged.";
   private static final String AS_SENT = "None: Kafka consumers get batches as they were sent.";
-  private static final String UNCHECKED = "None: timestamps are not compared with the clock.";
-  private static final String LOCAL = "None: the cluster's backup is the remote storage.";
+  private static final String CHECKED =
+      "As in Kafka, but only for Kafka's producers. The default is no limit, as in " + "Kafka 3.";
+  private static final String LOCAL =
+      "`remote.storage.enable=false` and `remote.log.copy.disable=true` suspend the"
+          + " local retention. The remote storage is the cluster's backup.";
+  private static final String STAYS =
+      "None: tiered events stay readable until their retention ends.";
+  private static final String TUNES =
+      "None: they only tune a feature of Confluent's that is refused.";
+  private static final String OFF = "Refused, unless the feature is off.";
   private static final String UNTHROTTLED = "None: there are no throttles for single replicas.";
 
   /**
@@ -65,7 +74,7 @@ public record TopicSetting(
 
   /** By name. */
   public static final ImmutableSortedMap<String, TopicSetting> ALL =
-      Stream.concat(effective(), stored())
+      Streams.concat(effective(), stored(), ofVendors())
           .collect(
               ImmutableSortedMap.toImmutableSortedMap(
                   Comparator.naturalOrder(), TopicSetting::name, one -> one));
@@ -77,7 +86,8 @@ public record TopicSetting(
             LIST,
             TopicSetting::checkPolicy,
             "log.cleanup.policy",
-            "Our `cleanup`: `delete`, `compact`, or both.",
+            "Our `cleanup`: `delete`, `compact`, or both. An empty list is refused; use "
+                + "`retention.ms=-1`.",
             field("cleanup", TopicSetting::cleanup, TopicSetting::policy)),
         ours(
             "retention.ms",
@@ -152,26 +162,29 @@ public record TopicSetting(
             Range.atLeast(1),
             null,
             IN_SYNC,
-            "A write always needs a majority of the replicas. That is the default. More is"
-                + " refused.",
+            "A write always needs a majority of the replicas, also if this is lower. More"
+                + " is refused. As in Kafka, it counts only up to the number of replicas.",
             null),
         new TopicSetting(
             "message.timestamp.type",
             STRING,
-            only("CreateTime", "events keep their producer's timestamp"),
+            ValidString.in("CreateTime", "LogAppendTime"),
             "CreateTime",
             "log.message.timestamp.type",
-            "`LogAppendTime` is refused.",
-            null),
+            "`LogAppendTime` is our `log.append.time=true`.",
+            field(
+                "log_append_time",
+                type -> type.equals("LogAppendTime"),
+                on -> (Boolean) on ? "LogAppendTime" : "CreateTime")),
         local("ms", "time", CatalogApi.MS_MAX),
         local("bytes", "bytes", CatalogApi.BYTES_MAX),
         new TopicSetting(
             "unclean.leader.election.enable",
             BOOLEAN,
-            ANY,
+            only(false, "a replica that lacks acknowledged events is never elected"),
             "false",
             "unclean.leader.election.enable",
-            "None: a replica that lacks acknowledged events is never elected.",
+            "`true` is refused: only a forced recovery gives up acknowledged events.",
             null),
         new TopicSetting(
             "compression.type",
@@ -179,8 +192,12 @@ public record TopicSetting(
             ValidString.in("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"),
             "producer",
             "compression.type",
-            AS_SENT,
-            null));
+            "`uncompressed` is our `compress=false`. Otherwise uncompressed batches are "
+                + "stored with zstd. Consumers always get the producer's codec.",
+            field(
+                "compress",
+                type -> !type.equals("uncompressed"),
+                on -> (Boolean) on ? "producer" : "uncompressed")));
   }
 
   private static Stream<TopicSetting> stored() {
@@ -199,14 +216,31 @@ public record TopicSetting(
         kept("compression.zstd.level", INT, ANY, "3", AS_SENT),
         kept("message.format.version", STRING, ANY, null, AS_SENT),
         kept("message.downconversion.enable", BOOLEAN, ANY, null, AS_SENT),
-        kept("message.timestamp.before.max.ms", LONG, Range.atLeast(0), FOREVER, UNCHECKED),
-        kept("message.timestamp.after.max.ms", LONG, Range.atLeast(0), FOREVER, UNCHECKED),
-        kept("message.timestamp.difference.max.ms", LONG, Range.atLeast(0), null, UNCHECKED),
+        kept("message.timestamp.before.max.ms", LONG, Range.atLeast(0), FOREVER, CHECKED),
+        kept("message.timestamp.after.max.ms", LONG, Range.atLeast(0), FOREVER, CHECKED),
+        kept("message.timestamp.difference.max.ms", LONG, Range.atLeast(0), null, CHECKED),
         kept("remote.storage.enable", BOOLEAN, ANY, "false", LOCAL),
         kept("remote.log.copy.disable", BOOLEAN, ANY, "false", LOCAL),
-        kept("remote.log.delete.on.disable", BOOLEAN, ANY, "false", LOCAL),
+        kept("remote.log.delete.on.disable", BOOLEAN, ANY, "false", STAYS),
         kept("leader.replication.throttled.replicas", LIST, ANY, "", UNTHROTTLED),
         kept("follower.replication.throttled.replicas", LIST, ANY, "", UNTHROTTLED));
+  }
+
+  /** What MirrorMaker copies from the topics of Confluent and of Amazon MSK. */
+  private static Stream<TopicSetting> ofVendors() {
+    Validator schemas = only(false, "the nodes do not check schemas");
+    Validator tiers = only(false, "use local.retention.ms for tiered storage");
+    Validator places = only("", "the cluster spreads replicas over the racks itself");
+    return Stream.of(
+        kept("confluent.key.schema.validation", BOOLEAN, schemas, null, OFF),
+        kept("confluent.value.schema.validation", BOOLEAN, schemas, null, OFF),
+        kept("confluent.tier.enable", BOOLEAN, tiers, null, OFF),
+        kept("confluent.placement.constraints", STRING, places, null, OFF),
+        kept("confluent.key.subject.name.strategy", STRING, ANY, null, TUNES),
+        kept("confluent.value.subject.name.strategy", STRING, ANY, null, TUNES),
+        kept("confluent.tier.local.hotset.ms", LONG, ANY, null, TUNES),
+        kept("confluent.tier.local.hotset.bytes", LONG, ANY, null, TUNES),
+        kept("remote.log.msk.disable.policy", STRING, ANY, null, STAYS));
   }
 
   private static TopicSetting ours(
@@ -254,7 +288,7 @@ public record TopicSetting(
   private static Validator only(Object supported, String why) {
     return (name, value) -> {
       if (!supported.equals(value)) {
-        throw new ConfigException(name, value, "only " + supported + " is supported: " + why);
+        throw new ConfigException(name, value, "only \"" + supported + "\" is supported: " + why);
       }
     };
   }
@@ -262,7 +296,10 @@ public record TopicSetting(
   private static void checkPolicy(String name, Object value) {
     List<?> words = (List<?>) value;
     if (words.isEmpty() || !List.of("compact", "delete").containsAll(words)) {
-      throw new ConfigException(name, value, "use delete, compact, or both");
+      throw new ConfigException(
+          name,
+          value,
+          "use delete, compact, or both; to keep all events, use delete with retention.ms=-1");
     }
   }
 

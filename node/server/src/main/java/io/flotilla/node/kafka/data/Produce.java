@@ -53,7 +53,8 @@ public record Produce(RecordPublishApi publisher) {
       Set.of(
           Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
           Errors.INVALID_PRODUCER_EPOCH,
-          Errors.INVALID_RECORD);
+          Errors.INVALID_RECORD,
+          Errors.INVALID_TIMESTAMP);
 
   /**
    * Versions 0 to 2 close the connection, as in Kafka 4. They are listed because older releases of
@@ -144,7 +145,7 @@ public record Produce(RecordPublishApi publisher) {
     if (why == null) {
       return new PartitionProduceResponse()
           .setBaseOffset(outcome.firstOffset())
-          .setLogAppendTimeMs(outcome.repeatedTimeMs())
+          .setLogAppendTimeMs(outcome.timestampMs())
           .setLogStartOffset(outcome.logStartOffset());
     }
     PartitionProduceResponse response = rejected(error(why)).setErrorMessage(why.getMessage());

@@ -82,7 +82,7 @@ class TopicGrowthTest {
   }
 
   @Test
-  void aCompactedTopicKeepsThePartitionsThatItWasCreatedWith() {
+  void belowLevel3ACompactedTopicKeepsItsPartitions() {
     MetadataCommand.Builder create = newTopic("a", 1, "");
     create.getCreateTopicsBuilder().getTopicsBuilder(0).setSettings(COMPACTED);
     metadata.done(create);

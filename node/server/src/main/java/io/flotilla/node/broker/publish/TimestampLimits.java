@@ -1,0 +1,49 @@
+package io.flotilla.node.broker.publish;
+
+import com.google.common.primitives.Longs;
+import io.flotilla.batch.BatchCodec;
+import io.flotilla.batch.BatchLimits;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.KafkaRefusal;
+import io.flotilla.proto.types.v1.Event;
+import io.flotilla.proto.types.v1.EventBatch;
+
+/**
+ * Kafka's limits for the distance of a record's timestamp from the leader's clock. They do not
+ * apply to gRPC producers: a retry could be rejected although its first attempt was appended, and a
+ * stub would then use its sequence again. Pure.
+ */
+final class TimestampLimits {
+  private static final long NONE = Long.MAX_VALUE;
+
+  private TimestampLimits() {}
+
+  /** Throws INVALID_TIMESTAMP. Decompresses the batch only if a record may exceed a limit. */
+  static void check(TopicInfo topic, EventBatch batch, BatchLimits limits, long nowMs) {
+    long both = limit(topic, "message.timestamp.difference.max.ms", NONE);
+    long before = limit(topic, "message.timestamp.before.max.ms", both);
+    long after = limit(topic, "message.timestamp.after.max.ms", both);
+    if (topic.settings().getLogAppendTime()
+        || (before >= nowMs && batch.getMaxTimestampUnixMs() - nowMs <= after)) {
+      return;
+    }
+    for (Event record : BatchCodec.outline(batch, limits)) {
+      long ahead = record.getTimestampUnixMs() - nowMs;
+      if (ahead > after || -ahead > before) {
+        throw KafkaRefusal.INVALID_TIMESTAMP.because(
+            "a record's timestamp is %d ms %s the broker's time; topic \"%s\" allows %d"
+                .formatted(
+                    Math.abs(ahead),
+                    ahead > 0 ? "after" : "before",
+                    topic.name(),
+                    ahead > 0 ? after : before));
+      }
+    }
+  }
+
+  /** A gRPC client may have stored any text. */
+  private static long limit(TopicInfo topic, String name, long otherwise) {
+    Long ms = Longs.tryParse(topic.settings().getKafkaSettingsOrDefault(name, ""));
+    return ms == null || ms < 0 || ms == NONE ? otherwise : ms;
+  }
+}

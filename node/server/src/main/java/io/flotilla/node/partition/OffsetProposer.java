@@ -34,6 +34,9 @@ public final class OffsetProposer {
   private static final int WAITING_READS_MAX = 8;
   private static final int WAITING_READ_BYTES = 32 << 10;
 
+  /** Kafka Streams commits a few bytes of metadata, whose length varies. */
+  private static final int SMALL_METADATA_BYTES = 256;
+
   private final Partition partition;
 
   private final View view;
@@ -71,6 +74,17 @@ public final class OffsetProposer {
   public Runnable listen(String group, Runnable listener) {
     listeners.put(group, listener);
     return () -> listeners.remove(group, listener);
+  }
+
+  /** Whether a command would add a group's row, or enlarge it by much. Reads that row. */
+  boolean needsSpace(OffsetCommand command) {
+    if (!command.hasClaim() && !command.hasCommit() && !command.hasReset()) {
+      return false;
+    }
+    OffsetState row = OffsetRows.read(view, partition.id(), command.getGroup());
+    return row == null
+        || command.getCommit().getKafka().getMetadataBytes().size()
+            > Math.max(SMALL_METADATA_BYTES, row.getKafka().getMetadataBytes().size());
   }
 
   private AppendOutcome accepted(OffsetCommand command, AppendOutcome outcome) {

@@ -11,6 +11,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -81,6 +82,17 @@ public final class RaftGroupLog {
     FeatureLevel.requireSeen(command, images.get().featureLevel());
     if (kind.needsSpace() && !disks.isEmpty()) {
       requireSpace();
+    }
+    if (command.hasCommittedOffset() && !disks.isEmpty()) {
+      requireSpaceForRow(command.getCommittedOffset(), requireNonNull(open));
+    }
+  }
+
+  private void requireSpaceForRow(OffsetCommand command, Partition open) {
+    RaftGroupInfo group = images.get().groups().get(replica.group());
+    FlotillaException full = group == null ? null : disks.rejectionOfRows(group.nodeIds());
+    if (full != null && open.committedOffsets().needsSpace(command)) {
+      throw full;
     }
   }
 

@@ -78,7 +78,7 @@ class CommandRulesTest extends PartitionSetFixture {
   @Test
   void aFullDiskStopsOnlyWhatStoresEvents() {
     lead(FeatureLevel.newest());
-    disk = new DiskStatus(DiskLevel.FULL, 1, 100, 10);
+    disk = new DiskStatus(DiskLevel.FULL, 5, 100, 10);
     assertThat(propose(ORDERS, "schedule { remove {} }")).succeedsWithin(SOON);
     assertThat(propose(ORDERS, "publish_due { forget_only: true }")).succeedsWithin(SOON);
     assertThat(rejected(CommandRulesTest::home))
@@ -86,6 +86,32 @@ class CommandRulesTest extends PartitionSetFixture {
             Map.of(
                 ERROR_REASON_DISK_FULL,
                 Set.of("append", "schedule", "publish_due", "import_batches", "import_scheduled")));
+  }
+
+  @Test
+  void withHalfOfTheMarginGoneOnlyKnownGroupsCommit() {
+    lead(FeatureLevel.newest());
+    assertThat(offset("small", "claim { fence_only: true }")).succeedsWithin(SOON);
+    assertThat(offset("large", commitWithMetadata(1_000))).succeedsWithin(SOON);
+    disk = new DiskStatus(DiskLevel.FULL, 1, 100, 10);
+
+    for (String action : List.of("claim {}", "commit {}", "reset {}", commitWithMetadata(256))) {
+      assertThat(offset("small", action)).succeedsWithin(SOON);
+      assertThatCode(offset("new", action)::join).hasMessageContaining("is full");
+    }
+    assertThatCode(offset("small", commitWithMetadata(257))::join).hasMessageContaining("is full");
+    assertThat(offset("large", commitWithMetadata(1_000))).succeedsWithin(SOON);
+    assertThat(offset("large", "delete {}")).succeedsWithin(SOON);
+    assertThat(offset("new", "delete {}")).succeedsWithin(SOON);
+    assertThat(led().committedOffsets().all()).containsOnlyKeys("small");
+  }
+
+  private CompletableFuture<AppendOutcome> offset(String group, String action) {
+    return propose(ORDERS, "committed_offset { group: '%s' %s }".formatted(group, action));
+  }
+
+  private static String commitWithMetadata(int bytes) {
+    return "commit { kafka { metadata: '%s' } }".formatted("x".repeat(bytes));
   }
 
   @Test

@@ -20,7 +20,6 @@ import io.flotilla.proto.state.v1.ClaimOffset;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
-import io.flotilla.retry.ErrorClass;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -97,8 +96,7 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets) {
   /** After any other error no earlier owner can commit either. */
   private static void requireAnswer(@Nullable FlotillaException why) {
     if (why != null
-        && (ErrorClass.isTransient(why.reason())
-            || why.reason() == ErrorReason.ERROR_REASON_INTERNAL)) {
+        && (OffsetParts.passes(why) || why.reason() == ErrorReason.ERROR_REASON_INTERNAL)) {
       throw OffsetParts.passing(why);
     }
   }

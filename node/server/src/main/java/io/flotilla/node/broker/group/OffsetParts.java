@@ -107,9 +107,15 @@ final class OffsetParts {
 
   /** The client must try again, but need not look for another coordinator. */
   static FlotillaException passing(FlotillaException why) {
-    return ErrorClass.isTransient(why.reason())
+    return passes(why)
         ? KafkaRefusal.COORDINATOR_LOAD_IN_PROGRESS.because(String.valueOf(why.getMessage()))
         : why;
+  }
+
+  /** Kafka's consumers know no error for a full disk. They would take one for fatal. */
+  static boolean passes(FlotillaException why) {
+    return ErrorClass.isTransient(why.reason())
+        || why.reason() == ErrorReason.ERROR_REASON_DISK_FULL;
   }
 
   static <T> CompletableFuture<Void> inSteps(

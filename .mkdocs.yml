@@ -71,6 +71,7 @@ nav:
       - kafka/migrate.md
       - kafka/addresses.md
       - kafka/groups.md
+      - kafka/share-groups.md
       - kafka/topics.md
       - kafka/security.md
       - kafka/reference.md

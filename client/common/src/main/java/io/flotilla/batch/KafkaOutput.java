@@ -6,8 +6,10 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.Header;
+import io.flotilla.proto.types.v1.ReceivedEvent;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -103,6 +105,24 @@ public record KafkaOutput(List<ByteBuffer> parts, int bytes, int records, long n
     }
     return out.end(
         index < events.size() ? BatchOffsets.of(stored, index) : BatchOffsets.next(stored), false);
+  }
+
+  /** Single events of a partition, by offset, as one uncompressed batch if they fit into one. */
+  public static List<ByteBuffer> ofSingle(List<ReceivedEvent> events) {
+    List<ByteBuffer> batches = new ArrayList<>();
+    for (int from = 0, to = 0; from < events.size(); from = to) {
+      long first = events.get(from).getOffset();
+      int bytes = 0;
+      for (; to < events.size() && events.get(to).getOffset() - first <= Integer.MAX_VALUE; to++) {
+        bytes += events.get(to).getSerializedSize();
+      }
+      Writer out = new Writer(first, bytes);
+      for (ReceivedEvent one : events.subList(from, to)) {
+        var unused = out.add(one.getOffset(), one.getEvent(), Integer.MAX_VALUE);
+      }
+      batches.addAll(out.end(events.get(to - 1).getOffset() + 1, false).parts());
+    }
+    return batches;
   }
 
   /**

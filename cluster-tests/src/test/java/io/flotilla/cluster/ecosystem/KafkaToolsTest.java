@@ -202,6 +202,29 @@ class KafkaToolsTest {
   }
 
   @Test
+  void shareGroupsAreConfiguredReadDescribedResetAndDeleted() throws Exception {
+    operator.create("jobs", 1, Map.of());
+    operator.send(
+        IntStream.range(0, 20_000).mapToObj(i -> new ProducerRecord<>("jobs", "job" + i)));
+    String tool = "kafka-share-groups.sh --group q";
+    String earliest = "share.auto.offset.reset=earliest";
+
+    run("kafka-configs.sh --group q --alter --add-config " + earliest);
+    assertThat(run("kafka-configs.sh --entity-type groups --describe")).contains(earliest);
+    assertThat(run("kafka-console-share-consumer.sh --group q --topic jobs --max-messages 3"))
+        .contains("job0", "job2");
+    assertThat(run("kafka-groups.sh --list")).contains("q Share share");
+    assertThat(run(tool + " --describe")).contains("q jobs 0 3 19997");
+
+    run(tool + " --reset-offsets --all-topics --to-earliest --execute");
+    assertThat(run("kafka-share-consumer-perf-test.sh --group q --topic jobs --num-records 20000"))
+        .contains(" 20000,");
+    assertThat(run(tool + " --describe --state")).contains(" Empty 0");
+    assertThat(run(tool + " --delete-offsets --topic jobs")).contains("jobs Successful");
+    assertThat(run(tool + " --delete")).contains("was successful");
+  }
+
+  @Test
   void aclsAreAddedEnforcedListedAndRemoved() throws Exception {
     operator.create("payments", 1, Map.of());
     String acls =

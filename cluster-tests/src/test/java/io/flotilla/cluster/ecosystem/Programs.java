@@ -50,6 +50,15 @@ final class Programs implements BeforeEachCallback, AfterEachCallback {
           Map.entry(
               "kafka-consumer-groups.sh",
               "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand"),
+          Map.entry("kafka-groups.sh", "org.apache.kafka.tools.GroupsCommand"),
+          Map.entry(
+              "kafka-share-groups.sh", "org.apache.kafka.tools.consumer.group.ShareGroupCommand"),
+          Map.entry(
+              "kafka-console-share-consumer.sh",
+              "org.apache.kafka.tools.consumer.ConsoleShareConsumer"),
+          Map.entry(
+              "kafka-share-consumer-perf-test.sh",
+              "org.apache.kafka.tools.ShareConsumerPerformance"),
           Map.entry("connect-distributed.sh", "org.apache.kafka.connect.cli.ConnectDistributed"),
           Map.entry("connect-mirror-maker.sh", "org.apache.kafka.connect.mirror.MirrorMaker"),
           Map.entry("kafka-transactions.sh", "org.apache.kafka.tools.TransactionsCommand"));

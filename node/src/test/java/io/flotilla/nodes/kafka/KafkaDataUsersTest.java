@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
@@ -130,6 +131,37 @@ class KafkaDataUsersTest {
       assertThat(Duration.ofNanos(System.nanoTime() - began))
           .as("18 requests, of which 6 may be saved up")
           .isGreaterThan(Duration.ofMillis(1_800));
+    }
+  }
+
+  @Test
+  void aShareConsumerNeedsItsTopicAndItsQuotaButNoQuotaToAnswer() throws IOException {
+    admin.admin().createTopic(NewTopic.of("jobs", 1));
+    admin.admin().createTopic(NewTopic.of("no-jobs", 1));
+    User user = cluster.user("jobs", "--subscribe", "jobs", "--group", "jobs", "--publish", "jobs");
+    admin.access().changeQuota("jobs", Quota.NONE.withReadRate(2_000));
+    try (RawClient client = cluster.raw(1, user);
+        RawSharer member = new RawSharer(client, "jobs");
+        RawSharer root = new RawSharer(cluster.raw(1, cluster.root()), "jobs");
+        var own = cluster.admin(user);
+        var roots = cluster.admin(cluster.root())) {
+      String earliest = "share.auto.offset.reset=earliest";
+      assertThat(KafkaShareGroupsTest.configure(own, "jobs", earliest)).startsWith("GROUP_AUTH");
+      assertThat(KafkaShareGroupsTest.configure(roots, "jobs", earliest)).isEqualTo("NONE");
+      assertThat(send(client, "jobs", batch(List.of("x".repeat(400_000), "y"))).errorCode())
+          .isZero();
+      assertThat(member.join("no-jobs")).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
+      assertThat(List.of(member.join("jobs"), root.join("no-jobs"))).containsOnly(Errors.NONE);
+
+      assertThat(member.take(1)).containsExactly("0-0#1");
+      assertThat(member.poll(1)).isEmpty();
+      assertThat(member.answer(0, 0, AcknowledgeType.ACCEPT)).isEqualTo(Errors.NONE);
+
+      member.topic = root.topic;
+      assertThat(RawSharer.only(member.fetch(1)).errorCode())
+          .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+      assertThat(member.answer(0, 0, AcknowledgeType.ACCEPT))
+          .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
     }
   }
 }

@@ -164,6 +164,10 @@ class KafkaDifferenceTest {
         transaction.state.log.replication.factor=1
         transaction.state.log.min.isr=1
         transaction.state.log.num.partitions=1
+        share.coordinator.state.topic.replication.factor=1
+        share.coordinator.state.topic.min.isr=1
+        share.coordinator.state.topic.num.partitions=1
+        group.share.assignment.interval.ms=0
         group.initial.rebalance.delay.ms=0
         group.consumer.assignment.interval.ms=0
         group.consumer.assignor.offload.enable=false

@@ -27,6 +27,7 @@ import io.flotilla.node.broker.group.LeaderOffsetCalls;
 import io.flotilla.node.broker.group.OffsetCleaner;
 import io.flotilla.node.broker.group.OffsetRouting;
 import io.flotilla.node.broker.group.OrderedWork;
+import io.flotilla.node.broker.group.ShareGroupApi;
 import io.flotilla.node.broker.group.UnclaimedLag;
 import io.flotilla.node.broker.member.MemberApi;
 import io.flotilla.node.broker.publish.AtomicApi;
@@ -55,6 +56,7 @@ import io.flotilla.node.broker.transaction.KafkaListingApi;
 import io.flotilla.node.broker.transaction.KafkaTransactionApi;
 import io.flotilla.node.broker.transaction.TransactionAdminApi;
 import io.flotilla.node.broker.work.Dispatchers;
+import io.flotilla.node.broker.work.ShareRecordApi;
 import io.flotilla.node.broker.work.WorkApi;
 import io.flotilla.node.broker.work.WorkContext;
 import io.flotilla.node.budget.Budget;
@@ -123,6 +125,7 @@ public final class Broker {
   private final KafkaGroupApi kafkaGroups;
   private final KafkaTransactionApi kafkaTransactions;
   private final KafkaListingApi kafkaListings;
+  private final ShareGroupApi shareGroups;
   private final MemberApi members;
   private final WorkApi work;
   private final TransactionAdminApi transactionAdmin;
@@ -228,6 +231,7 @@ public final class Broker {
         new KafkaGroupApi(router, groupCalls, offsets, grouping.coordinators(), transactionCalls);
     kafkaTransactions = new KafkaTransactionApi(groupCalls, transactionCalls);
     kafkaListings = new KafkaListingApi(groupCalls, transactionCalls, offsets);
+    shareGroups = new ShareGroupApi(groupCalls, offsets, kafkaGroups);
     members = new MemberApi(router, groupCalls, offsets, settings, traces);
     WorkContext forWork =
         new WorkContext(
@@ -338,12 +342,20 @@ public final class Broker {
     return kafkaListings;
   }
 
+  public ShareGroupApi shareGroups() {
+    return shareGroups;
+  }
+
   public MemberApi members() {
     return members;
   }
 
   public TransactionAdminApi transactionAdmin() {
     return transactionAdmin;
+  }
+
+  public ShareRecordApi shareRecords() {
+    return new ShareRecordApi(work);
   }
 
   public WorkApi work() {

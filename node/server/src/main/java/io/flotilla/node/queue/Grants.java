@@ -78,7 +78,9 @@ final class Grants {
 
   /** An event is read first, so a failed read costs no attempt. */
   private void grant(NavigableSet<Long> from, int points) {
+    int leasesMax = take.getPolicy().getMaxLeases();
     while (!from.isEmpty()
+        && (leasesMax == 0 || source.leases.size() < leasesMax)
         && response.getEventsCount() < take.getCount()
         && (points == 0 || points <= freePoints)
         && freeBytes > 0

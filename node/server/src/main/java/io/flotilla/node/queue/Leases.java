@@ -117,17 +117,26 @@ final class Leases {
     Lease lease = running.lease();
     switch (answer.getKind()) {
       case ANSWER_KIND_ACK -> end(lease, Result.ACK, null, step);
-      case ANSWER_KIND_NACK ->
-          end(
-              lease,
-              Result.NACK,
-              RetryRules.failed(step.attempts(receipt.offset()), lease, answer, step.latestUnixMs),
-              step);
+      case ANSWER_KIND_NACK -> nack(lease, answer, step);
       case ANSWER_KIND_EXTEND -> start(lease, lease.getDurationMs());
       case ANSWER_KIND_RELEASE, ANSWER_KIND_UNSPECIFIED, UNRECOGNIZED ->
           end(lease, Result.RELEASE, null, step);
     }
     return true;
+  }
+
+  private void nack(Lease lease, Answer nack, WorkStep step) {
+    if (nack.getGoneWorker().isEmpty()) {
+      Attempts before = step.attempts(lease.getOffset());
+      end(lease, Result.NACK, RetryRules.failed(before, lease, nack, step.latestUnixMs), step);
+    } else {
+      expired(lease, nack.getGoneWorker(), step);
+    }
+  }
+
+  private void expired(Lease lease, String worker, WorkStep step) {
+    Attempts before = step.attempts(lease.getOffset());
+    end(lease, Result.EXPIRED, RetryRules.expired(before, lease, worker, step.latestUnixMs), step);
   }
 
   /** Settling an event that runs again would start its key's next one beside it. So that waits. */
@@ -189,6 +198,10 @@ final class Leases {
     }
     if (attempts == null) {
       step.released(offset);
+    } else if (lease.getShare() && result == Result.NACK && attempts.getParked()) {
+      step.skipped(offset);
+      ready.settled(offset, step);
+      return;
     } else {
       step.failed(offset, attempts);
     }
@@ -217,12 +230,7 @@ final class Leases {
         return;
       } else if (running.endMs() <= untilMs) {
         String worker = workers.computeIfAbsent(lease.getWorker(), any -> step.rows.worker(lease));
-        Attempts before = step.attempts(lease.getOffset());
-        end(
-            lease,
-            Result.EXPIRED,
-            RetryRules.expired(before, lease, worker, step.latestUnixMs),
-            step);
+        expired(lease, worker, step);
       } else {
         next = Math.min(next, running.endMs());
       }

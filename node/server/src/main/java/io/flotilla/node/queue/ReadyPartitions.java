@@ -1,6 +1,5 @@
 package io.flotilla.node.queue;
 
-import com.google.common.primitives.Ints;
 import io.flotilla.proto.internal.v1.ReadyJobs;
 import io.flotilla.proto.internal.v1.TakeJobsRequest;
 import io.flotilla.proto.internal.v1.TakeJobsResponse;
@@ -167,8 +166,9 @@ public final class ReadyPartitions {
     int expected = last > 0 ? last : Math.min(lastJobBytes, 4 * BYTES_MAX);
     int one = expected + expected / 8;
     int all = (int) Math.min(BYTES_MAX, (long) one * request.getCount());
-    TakeJobsRequest built =
-        request.setPartitionId(source.id).setBytes(Ints.max(BYTES_MIN, one, all)).build();
+    int wanted = request.getBytes() > 0 ? request.getBytes() : BYTES_MAX;
+    int bytes = Math.max(one, Math.min(wanted, Math.max(BYTES_MIN, all)));
+    TakeJobsRequest built = request.setPartitionId(source.id).setBytes(bytes).build();
     source.leader.askedMs = nowMs;
     source.leader.owesSinceMs = Math.min(source.leader.owesSinceMs, nowMs);
     source.sent.add(new Sent(built, nowMs));

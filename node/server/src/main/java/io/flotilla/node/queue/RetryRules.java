@@ -29,11 +29,13 @@ final class RetryRules {
             : doubled(policy.getMinBackoffMs(), policy.getMaxBackoffMs(), before.getFailures());
     long random =
         Hashing.murmur3_32_fixed().hashLong(lease.getOffset() ^ lease.getNumber()).padToLong();
+    int used = policy.getShare() ? before.getDeliveries() : before.getFailures();
     return lease
         .setDurationMs(
             Math.max(policy.getLeaseMs(), lease.getDeadLetter() ? DEAD_LETTER_LEASE_MS_MIN : 0))
         .setBackoffMs((int) (backoff + backoff * (random % (JITTER_PER_MILLE_MAX + 1)) / 1_000))
-        .setLastAttempt(before.getFailures() + 1 >= policy.getMaxAttempts())
+        .setLastAttempt(used + 1 >= policy.getMaxAttempts())
+        .setShare(policy.getShare())
         .setHasDeadLetterTopic(policy.getHasDeadLetterTopic());
   }
 
@@ -87,7 +89,8 @@ final class RetryRules {
   }
 
   private static boolean isBlamed(Lease expired) {
-    return expired.getPoints() == Suspects.WORKER_POINTS;
+    return expired.getPoints() == Suspects.WORKER_POINTS
+        || (expired.getShare() && expired.getLastAttempt());
   }
 
   /** Undoes an expiry, because its worker has extended the lease. */

@@ -100,6 +100,12 @@ final class WorkStep {
     var unused = deadLetter ? command.addDeadLettered(offset) : command.addAcked(offset);
   }
 
+  void skipped(long offset) {
+    settled.add(offset);
+    command.addSkipped(offset);
+    bytes += OFFSET_BYTES;
+  }
+
   void done(long offset) {
     command.addDone(offset);
     bytes += OFFSET_BYTES;

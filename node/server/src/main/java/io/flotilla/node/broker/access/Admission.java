@@ -3,6 +3,7 @@ package io.flotilla.node.broker.access;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Message;
+import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.broker.stream.AdmittedStream;
@@ -13,6 +14,7 @@ import io.flotilla.node.model.FlotillaException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -101,6 +103,35 @@ public final class Admission {
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
+  }
+
+  /**
+   * Serves a change that only another protocol has, and writes it to the audit log under a name.
+   *
+   * @param authorize throws unless the caller may make it
+   */
+  public <T> CompletableFuture<T> serveChange(
+      String name,
+      Message request,
+      Consumer<Caller> authorize,
+      Function<RequestContext, CompletableFuture<T>> work) {
+    AuditedChange change = new AuditedChange(audit, context, name);
+    return serveParts(
+            (same, meter) -> {
+              authorize.accept(context.caller());
+              if (Audit.covers(context.caller())) {
+                change.received(request);
+              }
+              return work.apply(context);
+            })
+        .handle(
+            (result, thrown) -> {
+              if (thrown != null) {
+                throw change.failed(StatusMapper.rejection(thrown));
+              }
+              change.succeeded(null);
+              return result;
+            });
   }
 
   /** Opens a stream of requests. Its class authorizes each one, so that it can reject one alone. */

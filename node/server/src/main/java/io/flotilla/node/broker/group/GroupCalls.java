@@ -93,7 +93,7 @@ public final class GroupCalls {
     return createAndPropose(command.build(), context);
   }
 
-  private CompletableFuture<ConsumerGroupOutcome> createAndPropose(
+  CompletableFuture<ConsumerGroupOutcome> createAndPropose(
       ConsumerGroupCommand command, RequestContext context) {
     return new Retrying(context, true)
         .run(this::createCoordinators)

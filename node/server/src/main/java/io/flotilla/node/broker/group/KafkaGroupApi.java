@@ -97,7 +97,7 @@ public final class KafkaGroupApi {
         new GroupChanges(router, groups, new GroupDescriber(router, groups, routing), routing);
   }
 
-  private static <T> CompletableFuture<T> serve(
+  static <T> CompletableFuture<T> serve(
       Admission call,
       Operation operation,
       String group,

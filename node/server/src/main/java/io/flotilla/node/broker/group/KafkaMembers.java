@@ -82,13 +82,13 @@ record KafkaMembers(Router router, KafkaCalls calls, TopicRegexes regexes) {
   }
 
   /** Kafka takes any text here, so it is made safe to print instead of being refused. */
-  private static String label(String text) {
+  static String label(String text) {
     String cut = text.substring(0, Math.min(text.length(), TEXT_CHARS_MAX));
     return PrintableName.isPrintable(cut) ? cut : cut.replaceAll("[^ -~]", "?");
   }
 
   /** Sorted, and without names that no topic can have. Metadata tells the client about those. */
-  private static List<String> topicNames(List<String> names) {
+  static List<String> topicNames(List<String> names) {
     return names.stream().filter(KafkaMembers::isTopicName).distinct().sorted().toList();
   }
 

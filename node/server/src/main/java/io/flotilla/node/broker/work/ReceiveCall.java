@@ -64,6 +64,7 @@ final class ReceiveCall {
 
   private final ReceiveQueue queue;
   private final WorkContext node;
+  private final int bytesMax; // 0 = the usual limit
   private final QuotaMeter quota;
   private final CompletableFuture<ReceiveResponse> result;
   private CompletableFuture<Void> reported = new CompletableFuture<>();
@@ -74,6 +75,7 @@ final class ReceiveCall {
   ReceiveCall(
       ReceiveQueue queue,
       ReceiveRequest request,
+      int bytesMax,
       RequestContext context,
       QuotaMeter quota,
       CompletableFuture<ReceiveResponse> result) {
@@ -81,6 +83,7 @@ final class ReceiveCall {
     this.node = queue.leaders.node();
     this.request = request;
     this.context = context;
+    this.bytesMax = bytesMax;
     this.quota = quota;
     this.result = result;
     this.worker = WorkChecks.worker(request.getWorker(), context);
@@ -130,7 +133,9 @@ final class ReceiveCall {
         .setOwner(context.caller().owner())
         .setWorker(worker)
         .setCount(Math.max(1, request.getMaxJobs()))
-        .setPolicy(WorkChecks.policy(request));
+        .setBytes(bytesMax)
+        .setPolicy(
+            queue.isShare() ? WorkChecks.policy(queue.settings) : WorkChecks.policy(request));
   }
 
   /** The topic of a request. Throws unless the caller may still read it. */
@@ -235,7 +240,7 @@ final class ReceiveCall {
   }
 
   private void respond(ReceiveResponse.Builder response) {
-    if (isFirst || response.getJobsCount() == 0) {
+    if (!queue.isShare() && (isFirst || response.getJobsCount() == 0)) {
       response.addAllMissingTopics(missing());
     }
     result.complete(response.setClockUnixMs(System.currentTimeMillis()).build());

@@ -15,6 +15,8 @@ import io.flotilla.node.core.group.TopicPattern;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.model.ShareSettings;
 import io.flotilla.node.queue.ReadyPartitions;
 import io.flotilla.proto.internal.v1.ReportWorkersRequest;
 import io.flotilla.proto.internal.v1.TakeJobsRequest;
@@ -67,8 +69,9 @@ final class ReceiveQueue {
    *
    * @param subject their report, without workers
    * @param denied the rules that deny some of the topics to the user's token
+   * @param only the partitions that share consumers fetch here; empty = all
    */
-  record Key(ReportWorkersRequest subject, List<String> denied) {}
+  record Key(ReportWorkersRequest subject, List<String> denied, Set<PartitionId> only) {}
 
   final LeaderRequests leaders;
   final Executor serial;
@@ -78,7 +81,11 @@ final class ReceiveQueue {
   /** That of the last call with jobs. A new call's own would always be last in the user's queue. */
   @Nullable QuotaMeter quota;
 
+  /** As last read. Any thread may ask this. */
+  volatile ShareSettings settings = ShareSettings.DEFAULTS;
+
   private final ReportWorkersRequest subject;
+  private final Set<PartitionId> only;
   private final Account account;
   private final Holding heap;
   private final Runnable onEnd;
@@ -100,6 +107,7 @@ final class ReceiveQueue {
   ReceiveQueue(LeaderRequests leaders, Key key, RequestContext first, Runnable onEnd) {
     this.leaders = leaders;
     this.subject = key.subject;
+    this.only = key.only;
     this.caller = first.caller();
     this.onEnd = onEnd;
     this.account = leaders.node().account(first.user(), () -> close(CallAccount.full()));
@@ -155,7 +163,7 @@ final class ReceiveQueue {
     long bytes =
         QUEUE_BYTES
             + 2L * subject.getSerializedSize()
-            + partitions * PARTITION_BYTES
+            + Math.max(partitions, only.size()) * PARTITION_BYTES
             + reports.workers() * WORKER_BYTES;
     for (; chargedBytes < bytes; chargedBytes += PIECE_BYTES) {
       if (!heap.tryAdd(PIECE_BYTES)) {
@@ -182,6 +190,10 @@ final class ReceiveQueue {
             serial);
   }
 
+  boolean isShare() {
+    return subject.getShare();
+  }
+
   void remove(ReceiveCall call) {
     calls.remove(call);
   }
@@ -193,6 +205,7 @@ final class ReceiveQueue {
     }
     if (state != null && !state.equals(group) && ended == null) {
       group = state;
+      settings = new ShareSettings(state.getWork());
       choosePartitions(state);
     }
     serveSoon();
@@ -217,9 +230,10 @@ final class ReceiveQueue {
       if (topic != null
           && names.add(topic.name())
           && caller.may(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic.name())) {
+        Position from = isShare() ? settings.start(known.getSinceUnixMs()) : start;
         for (int i = 0; i < topic.partitionCount(); i++) {
           request.setStart(
-              MemberSession.start(start, i >= known.getFirstDiscovered(), known.getSinceUnixMs()));
+              MemberSession.start(from, i >= known.getFirstDiscovered(), known.getSinceUnixMs()));
           wanted.add(request.setPartitionId(topic.partition(i).toLong()).build());
         }
       }
@@ -227,6 +241,7 @@ final class ReceiveQueue {
     lacksTopic |=
         subject.getTopicsList().stream()
             .anyMatch(name -> image.topic(name) != null && !names.contains(name));
+    wanted.removeIf(one -> isShare() && !only.contains(PartitionId.of(one.getPartitionId())));
     partitions = wanted.size();
     charge();
     Collections.shuffle(wanted); // A worker that seldom calls must not always get the same one.

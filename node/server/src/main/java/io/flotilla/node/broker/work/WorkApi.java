@@ -7,7 +7,6 @@ import io.flotilla.node.broker.group.OffsetRouting;
 import io.flotilla.node.broker.request.PageToken;
 import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
-import io.flotilla.node.broker.stream.QuotaMeter;
 import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.ReportWorkersRequest;
@@ -32,11 +31,13 @@ import io.flotilla.proto.v1.SkipEventsResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /** The entry methods of work groups, for workers and for operators. Thread-safe. */
 public final class WorkApi {
@@ -47,7 +48,7 @@ public final class WorkApi {
   private static final Duration STOPPING_MAX = Duration.ofSeconds(2);
 
   private final WorkContext node;
-  private final LeaderRequests leaders;
+  final LeaderRequests leaders;
   private final OperatorCalls operator;
 
   /** Each is charged to its user. */
@@ -72,43 +73,46 @@ public final class WorkApi {
         context -> {
           WorkChecks.receive(request, context.caller());
           FeatureLevel.require(WORK, node.router().image().featureLevel());
+          boolean mayDelete =
+              context
+                  .caller()
+                  .may(Operation.OPERATION_DELETE, Resource.RESOURCE_GROUP, request.getGroup());
+          var subject =
+              subject(request.getGroup(), context)
+                  .addAllTopics(new TreeSet<>(request.getTopicsList()))
+                  .setMayDelete(mayDelete)
+                  .setUnordered(request.getUnordered());
           CompletableFuture<ReceiveResponse> result = new CompletableFuture<>();
-          enqueue(request, context, call.quota(), result);
+          enqueue(
+              key(subject, context),
+              context,
+              queue -> new ReceiveCall(queue, request, 0, context, call.quota(), result));
           return result;
         });
   }
 
-  private void enqueue(
-      ReceiveRequest request,
-      RequestContext context,
-      QuotaMeter quota,
-      CompletableFuture<ReceiveResponse> result) {
-    var subject =
-        subject(request.getGroup(), context)
-            .addAllTopics(new TreeSet<>(request.getTopicsList()))
-            .setMayDelete(
-                context
-                    .caller()
-                    .may(Operation.OPERATION_DELETE, Resource.RESOURCE_GROUP, request.getGroup()))
-            .setUnordered(request.getUnordered());
-    ReceiveQueue queue = queue(subject, context);
-    queue.add(
-        new ReceiveCall(queue, request, context, quota, result),
-        () -> enqueue(request, context, quota, result));
+  void enqueue(
+      ReceiveQueue.Key key, RequestContext context, Function<ReceiveQueue, ReceiveCall> call) {
+    ReceiveQueue queue = queue(key, context);
+    queue.add(call.apply(queue), () -> enqueue(key, context, call));
   }
 
-  private ReportWorkersRequest.Builder subject(String group, RequestContext context) {
+  ReportWorkersRequest.Builder subject(String group, RequestContext context) {
     return ReportWorkersRequest.newBuilder()
         .setGroup(group)
         .setOwner(context.caller().owner())
         .setNodeId(node.router().nodeId());
   }
 
-  private ReceiveQueue queue(ReportWorkersRequest.Builder subject, RequestContext context) {
+  private static ReceiveQueue.Key key(
+      ReportWorkersRequest.Builder subject, RequestContext context) {
+    return new ReceiveQueue.Key(
+        subject.build(), JoinChecks.denied(subject.getTopicsList(), context.caller()), Set.of());
+  }
+
+  private ReceiveQueue queue(ReceiveQueue.Key key, RequestContext context) {
     return queues.computeIfAbsent(
-        new ReceiveQueue.Key(
-            subject.build(), JoinChecks.denied(subject.getTopicsList(), context.caller())),
-        key -> new ReceiveQueue(leaders, key, context, () -> queues.remove(key)));
+        key, any -> new ReceiveQueue(leaders, key, context, () -> queues.remove(key)));
   }
 
   public CompletableFuture<SettleResponse> settle(Admission call, SettleRequest request) {
@@ -126,7 +130,8 @@ public final class WorkApi {
     return settled.thenApply(
         response -> {
           if (!response.getRefusedMap().keySet().containsAll(request.getExtendLeaseList())) {
-            queue(subject(request.getGroup(), context), context).keepListed(worker, context);
+            queue(key(subject(request.getGroup(), context), context), context)
+                .keepListed(worker, context);
           }
           return response;
         });

@@ -7,6 +7,7 @@ import io.flotilla.node.broker.request.FieldChecks;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.core.group.TopicPattern;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.ShareSettings;
 import io.flotilla.node.model.TopicName;
 import io.flotilla.proto.internal.v1.Answer;
 import io.flotilla.proto.internal.v1.AnswerKind;
@@ -24,8 +25,8 @@ import java.util.function.BiConsumer;
 /** Validates and interprets the requests of workers. Stateless. */
 final class WorkChecks {
   private static final int ANSWERS_MAX = 10_000;
-  private static final int JOBS_MAX = 1_000;
-  private static final int WAIT_MS_MAX = 20_000;
+  static final int JOBS_MAX = 1_000;
+  static final int WAIT_MS_MAX = 20_000;
   private static final int LEASE_MS_MIN = 100;
   private static final int LEASE_MS_MAX = 86_400_000;
   private static final int LEASE_MS_DEFAULT = 60_000;
@@ -95,6 +96,15 @@ final class WorkChecks {
         .setMaxBackoffMs(
             or(request.getMaxBackoffMs(), Math.max(minBackoffMs, MAX_BACKOFF_MS_DEFAULT)))
         .setHasDeadLetterTopic(!request.getDeadLetterTopic().isEmpty())
+        .build();
+  }
+
+  static RetryPolicy policy(ShareSettings settings) {
+    return RetryPolicy.newBuilder()
+        .setShare(true)
+        .setLeaseMs(settings.lockMs())
+        .setMaxAttempts(settings.deliveriesMax())
+        .setMaxLeases(settings.locksMax())
         .build();
   }
 

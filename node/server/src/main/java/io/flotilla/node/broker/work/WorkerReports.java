@@ -98,7 +98,10 @@ final class WorkerReports {
       return;
     }
     calledMs.values().removeIf(ms -> nowMs - ms > LISTED_MS);
-    ReportWorkersRequest report = subject.toBuilder().addAllWorkers(unreported.values()).build();
+    ReportWorkersRequest report =
+        subject.getReadOnly()
+            ? subject
+            : subject.toBuilder().addAllWorkers(unreported.values()).build();
     unreported.clear();
     dueMs = nowMs + EVERY_MS;
     // Only the first one is needed to serve calls. Later ones must soon turn to a new coordinator.

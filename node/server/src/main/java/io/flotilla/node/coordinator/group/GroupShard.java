@@ -262,7 +262,10 @@ final class GroupShard implements Shard {
   }
 
   private PartitionCommand.Builder forLog(ConsumerGroupCommand command) {
-    if (command.hasJoin() || command.hasOpen() || command.hasNoteTopics()) {
+    if (command.hasJoin()
+        || command.hasOpen()
+        || command.hasNoteTopics()
+        || command.hasConfigureShare()) {
       metadata().requireNoStandby(); // Clients may not create or enlarge groups there.
     }
     return PartitionCommand.newBuilder()

@@ -6,7 +6,9 @@ import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.core.group.GroupLimits;
 import io.flotilla.node.core.group.WorkGroups;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.GroupKinds;
 import io.flotilla.node.model.Owners;
+import io.flotilla.node.model.ShareSettings;
 import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.ReportWorkersRequest;
 import io.flotilla.proto.internal.v1.ReportWorkersResponse;
@@ -16,6 +18,7 @@ import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.GroupSubscription;
 import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.MemberState;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.task.Slots;
 import java.util.Comparator;
 import java.util.List;
@@ -83,6 +86,16 @@ final class WorkCoordinator {
       return CompletableFuture.completedFuture(respond(request, topics));
     }
     shard.metadata().requireNoStandby();
+    if (request.getShare() && shard.image(request.getGroup()) != null) {
+      GroupKinds.requireShare(state);
+    }
+    if (request.getReadOnly()) {
+      if (!state.hasWork()) {
+        throw new FlotillaException(
+            ErrorReason.ERROR_REASON_GROUP_NOT_FOUND, "no member has joined the group");
+      }
+      return CompletableFuture.completedFuture(respond(request, topics));
+    }
     WorkGroups.requireOrder(state, request.getUnordered());
     if (!state.hasWork() && shard.image(request.getGroup()) != null) {
       boolean entitled = request.getMayDelete() || state.getOwner() == request.getOwner();
@@ -157,11 +170,19 @@ final class WorkCoordinator {
     if (request.getTopicsCount() > 0) {
       member.clearTopics().addAllTopics(request.getTopicsList());
     }
-    MemberState row = member.setHost(worker.getHost()).build();
+    MemberState row =
+        member
+            .setHost(worker.getHost())
+            .setClientId(worker.getClientId())
+            .setRack(worker.getRack())
+            .build();
     long size = WORKER_BYTES + row.getSerializedSize() + TOPIC_BYTES * row.getTopicsCount();
+    int listedMs =
+        request.getShare()
+            ? new ShareSettings(state(request.getGroup()).getWork()).sessionMs()
+            : worker.getListedMs();
     long untilMs =
-        Math.max(
-            shard.nowMs() + worker.getListedMs(), before == null ? Long.MIN_VALUE : before.untilMs);
+        Math.max(shard.nowMs() + listedMs, before == null ? Long.MIN_VALUE : before.untilMs);
     if (worker.getListedMs() > 0 && bytes.tryAcquire(Owners.name(key.owner), size)) {
       group.put(key, new Listed(row, request.getNodeId(), untilMs, size));
     } else if (worker.getListedMs() > 0 && group.isEmpty()) {

@@ -21,6 +21,7 @@ import io.flotilla.proto.state.v1.KafkaGroup;
 import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.UpdateTopics;
+import io.flotilla.proto.state.v1.WorkKind;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -252,6 +253,12 @@ public final class ConsumerGroupMachine implements ShardMachine {
         memory.require(group.row().getOwner(), command.getFence().getSerializedSize());
         group.fence(command.getFence(), timeMs);
       }
+      case CONFIGURE_SHARE -> {
+        ConsumerGroup group = existingOrNew(command, timeMs);
+        memory.require(group.row().getOwner(), command.getConfigureShare().getSerializedSize());
+        WorkGroups.configure(group, command.getConfigureShare());
+        groups.put(name, group);
+      }
       case PAUSE -> WorkGroups.pause(existing(name), command.getPause(), timeMs);
       case FORGET_TOPICS -> existing(name).forget(command.getForgetTopics());
       case DELETE -> delete(name, command.getDelete().getIfIdleSinceBeforeUnixMs(), batch);
@@ -318,6 +325,8 @@ public final class ConsumerGroupMachine implements ShardMachine {
     }
     if (command.getRestore().hasWork()) {
       WorkGroups.become(created, command.getRestore().getWork());
+    } else if (command.hasConfigureShare()) {
+      WorkGroups.become(created, WorkKind.newBuilder().setUnordered(true).build());
     }
     created.skipTo(command.getGenerationMin(), timeMs);
     return created;
@@ -327,7 +336,7 @@ public final class ConsumerGroupMachine implements ShardMachine {
     return switch (command.getCommandCase()) {
       case JOIN -> command.getJoin().getOwner();
       case NOTE_TOPICS -> command.getNoteTopics().getOwner();
-      case COMPLETE_ROUND -> command.getOwner();
+      case COMPLETE_ROUND, CONFIGURE_SHARE -> command.getOwner();
       case IMPORT_GROUP -> command.getImportGroup().getOwner();
       default -> command.getOpen().getOwner();
     };

@@ -1,11 +1,15 @@
 package io.flotilla.node.core.group;
 
 import io.flotilla.node.model.GroupKinds;
+import io.flotilla.proto.state.v1.ConfigureShare;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.JoinMember;
+import io.flotilla.proto.state.v1.ShareSetting;
 import io.flotilla.proto.state.v1.WorkKind;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -68,7 +72,19 @@ public final class WorkGroups {
               .formatted(group.row().getName()));
     }
     group.addTopics(join, timeMs);
-    become(group, join.getWork());
+    if (!group.row().hasWork()) {
+      become(group, join.getWork());
+    }
+  }
+
+  static void configure(ConsumerGroup group, ConfigureShare command) {
+    GroupKinds.requireShare(group.row());
+    SortedMap<String, ShareSetting> all = new TreeMap<>();
+    group.row().getWork().getSettingsList().forEach(one -> all.put(one.getName(), one));
+    command.getSettingsList().forEach(one -> all.put(one.getName(), one));
+    all.values().removeIf(one -> one.getValue().isEmpty());
+    group.change(
+        row -> row.setWork(row.getWork().toBuilder().clearSettings().addAllSettings(all.values())));
   }
 
   static void pause(ConsumerGroup group, boolean paused, long timeMs) {

@@ -132,6 +132,8 @@ public final class WorkChanges {
     command.getAckedList().forEach(this::settle);
     command.getDeadLetteredList().forEach(this::settle);
     work.setDeadLetteredEvents(work.getDeadLetteredEvents() + command.getDeadLetteredCount());
+    command.getSkippedList().forEach(this::settle);
+    work.setSkippedEvents(work.getSkippedEvents() + command.getSkippedCount());
     List<Long> ended = new ArrayList<>(command.getReleasedList());
     for (EventAttempts one : command.getFailedList()) {
       failed(one);

@@ -33,19 +33,19 @@ import org.jspecify.annotations.Nullable;
  * is proposed, because MirrorMaker sends all settings of all topics every few minutes. Thread-safe.
  */
 record ConfigChanges(Broker broker, TopicConfigs configs) {
-  private static final byte SET = 0;
-  private static final byte DELETE = 1;
+  static final byte SET = 0;
+  static final byte DELETE = 1;
   private static final byte APPEND = 2;
   private static final byte SUBTRACT = 3;
 
-  private record Edit(String name, byte operation, @Nullable String value) {}
+  record Edit(String name, byte operation, @Nullable String value) {}
 
   /**
    * The edits of one resource.
    *
    * @param replaces whether the settings that it does not name return to their defaults
    */
-  private record Change(byte type, String name, List<Edit> edits, boolean replaces) {}
+  record Change(byte type, String name, List<Edit> edits, boolean replaces) {}
 
   List<Api<?>> apis() {
     return List.of(
@@ -130,9 +130,14 @@ record ConfigChanges(Broker broker, TopicConfigs configs) {
       view.requireCluster(Operation.OPERATION_CONFIGURE);
       return CompletableFuture.completedFuture(AlterTopicResponse.getDefaultInstance());
     }
+    if (change.type == ConfigResource.Type.GROUP.id()) {
+      return new GroupConfigs(broker)
+          .alter(change, validateOnly, call)
+          .thenApply(done -> AlterTopicResponse.getDefaultInstance());
+    }
     if (change.type != ConfigResource.Type.TOPIC.id()) {
       throw Errors.INVALID_REQUEST.exception(
-          "only the settings of topics can be changed; those of a node are in its configuration");
+          "only topics and groups can be changed; the settings of a node are in its configuration");
     }
     Topic topic = view.topic(change.name, Operation.OPERATION_ALTER);
     TopicSettings.Builder own = topic.getOwnSettings().toBuilder();

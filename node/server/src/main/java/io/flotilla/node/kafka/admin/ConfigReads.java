@@ -28,7 +28,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * DescribeConfigs and ListConfigResources. A broker has only the settings that tools read and that
- * are true here. Groups, loggers and client metrics have none. Thread-safe.
+ * are true here. Loggers and client metrics have none. Thread-safe.
  */
 record ConfigReads(Broker broker, TopicConfigs configs, NodeConfig node) {
   List<Api<?>> apis() {
@@ -48,7 +48,8 @@ record ConfigReads(Broker broker, TopicConfigs configs, NodeConfig node) {
                     request.resources(),
                     Items.AT_ONCE,
                     resource ->
-                        CompletableFuture.completedFuture(wanted(request, resource, view, call))))
+                        read(resource, view, call)
+                            .thenApply(all -> wanted(request, resource, all, call))))
         .thenApply(
             all ->
                 new DescribeConfigsResponseData()
@@ -65,13 +66,21 @@ record ConfigReads(Broker broker, TopicConfigs configs, NodeConfig node) {
         .setConfigs(Objects.requireNonNullElse(one.value(), List.of()));
   }
 
-  private List<DescribeConfigsResourceResult> wanted(
-      DescribeConfigsRequestData request, DescribeConfigsResource resource, View view, Call call) {
+  private CompletableFuture<List<DescribeConfigsResourceResult>> read(
+      DescribeConfigsResource resource, View view, Call call) {
+    return resource.resourceType() == ConfigResource.Type.GROUP.id()
+        ? new GroupConfigs(broker).describe(resource.resourceName(), call)
+        : CompletableFuture.completedFuture(all(resource, view));
+  }
+
+  private static List<DescribeConfigsResourceResult> wanted(
+      DescribeConfigsRequestData request,
+      DescribeConfigsResource resource,
+      List<DescribeConfigsResourceResult> all,
+      Call call) {
     List<String> keys = Objects.requireNonNullElse(resource.configurationKeys(), List.of());
     List<DescribeConfigsResourceResult> wanted =
-        all(resource, view).stream()
-            .filter(one -> keys.isEmpty() || keys.contains(one.name()))
-            .toList();
+        all.stream().filter(one -> keys.isEmpty() || keys.contains(one.name())).toList();
     call.reserve(
         TopicConfigs.DESCRIBED_BYTES
             * (request.includeSynonyms() || request.includeDocumentation() ? 3 : 1));
@@ -137,9 +146,16 @@ record ConfigReads(Broker broker, TopicConfigs configs, NodeConfig node) {
 
   private CompletableFuture<ListConfigResourcesResponseData> list(
       ListConfigResourcesRequestData request, Call call) {
+    boolean ofGroups =
+        call.version() > 0
+            && (request.resourceTypes().isEmpty()
+                || request.resourceTypes().contains(ConfigResource.Type.GROUP.id()));
     return AdminApis.view(broker, call)
-        .thenApply(
-            view -> {
+        .thenCombine(
+            ofGroups
+                ? new GroupConfigs(broker).names(call)
+                : CompletableFuture.completedFuture(List.<String>of()),
+            (view, groups) -> {
               view.requireCluster(Operation.OPERATION_DESCRIBE);
               var response = new ListConfigResourcesResponseData();
               if (request.resourceTypes().stream()
@@ -154,6 +170,7 @@ record ConfigReads(Broker broker, TopicConfigs configs, NodeConfig node) {
                         : view.nodes();
                 add(request, ConfigResource.Type.BROKER, nodes, response, call);
                 add(request, ConfigResource.Type.TOPIC, view.names(), response, call);
+                add(request, ConfigResource.Type.GROUP, groups, response, call);
               }
               return response;
             });

@@ -19,7 +19,8 @@ public final class Apis {
    * The levels of Kafka 4.3. Clients choose their protocols by them, and tools show the release.
    */
   private static final Map<String, Integer> FEATURES =
-      Map.of("metadata.version", 30, "group.version", 1, "transaction.version", 2);
+      Map.of(
+          "metadata.version", 30, "group.version", 1, "share.version", 1, "transaction.version", 2);
 
   private final SortedMap<Short, Api<?>> byKey = new TreeMap<>();
 

@@ -87,8 +87,13 @@ public final class Connection implements Receiver {
   public Holding holdState() {
     Holding heap = transport.account().hold(Pool.HEAP);
     heap.limitBy(Pool.STREAMS);
-    var unused = gone.thenRun(heap::close);
+    whenClosed(heap::close);
     return heap;
+  }
+
+  /** The task must not block. Thread-safe. */
+  public void whenClosed(Runnable task) {
+    var unused = gone.thenRun(task);
   }
 
   /** Thread-safe. */

@@ -27,7 +27,7 @@ record FindCoordinator(
   private static final int BATCHED_VERSION = 4;
 
   Api<FindCoordinatorRequestData> api() {
-    return Api.of(ApiKeys.FIND_COORDINATOR, 0, 5, FindCoordinatorRequestData.class, this::serve)
+    return Api.of(ApiKeys.FIND_COORDINATOR, 0, 6, FindCoordinatorRequestData.class, this::serve)
         .withErrors(FindCoordinator::error);
   }
 

@@ -40,6 +40,9 @@ public final class GroupApis {
     all.addAll(new GroupOffsets(broker.kafkaGroups()).apis());
     all.addAll(new GroupDescriptions(broker.kafkaGroups(), broker.topology()).apis());
     all.addAll(new GroupDeletions(broker.kafkaGroups(), broker.groups()).apis());
+    all.addAll(new ShareMembers(broker.shareGroups(), broker.topology()).apis());
+    all.addAll(new ShareRecords(broker.shareRecords(), broker.topology()).apis());
+    all.addAll(new ShareOffsets(broker.shareGroups(), broker.groups(), broker.topology()).apis());
     return all;
   }
 

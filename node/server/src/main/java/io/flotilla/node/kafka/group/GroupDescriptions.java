@@ -19,6 +19,7 @@ import io.flotilla.node.kafka.call.Api;
 import io.flotilla.node.kafka.call.Call;
 import io.flotilla.node.kafka.call.TopicIds;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.GroupKinds;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.GroupTopic;
@@ -85,7 +86,7 @@ record GroupDescriptions(KafkaGroupApi groups, TopologyApi topology) {
   }
 
   /** Our operations have Kafka's numbers. */
-  private static int operations(Group group, boolean requested) {
+  static int operations(Group group, boolean requested) {
     return requested
         ? group.allowed().stream().mapToInt(one -> 1 << one.getNumber()).sum()
         : NOT_REQUESTED;
@@ -114,11 +115,12 @@ record GroupDescriptions(KafkaGroupApi groups, TopologyApi topology) {
   }
 
   private static ListGroupsResponseData.ListedGroup listed(Group group) {
+    boolean share = GroupKinds.isShare(group.state());
     return new ListGroupsResponseData.ListedGroup()
         .setGroupId(group.state().getName())
-        .setProtocolType(protocolType(group))
+        .setProtocolType(share ? "share" : protocolType(group))
         .setGroupState(state(group, isClassic(group)))
-        .setGroupType(isClassic(group) ? "classic" : "consumer");
+        .setGroupType(share ? "share" : isClassic(group) ? "classic" : "consumer");
   }
 
   private CompletableFuture<Group> read(String name, Call call) {

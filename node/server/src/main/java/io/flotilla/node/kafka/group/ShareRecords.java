@@ -1,0 +1,290 @@
+package io.flotilla.node.kafka.group;
+
+import com.google.common.base.Strings;
+import com.google.common.collect.Lists;
+import com.google.common.primitives.Ints;
+import com.google.common.primitives.Shorts;
+import io.flotilla.kafka.wire.Uuid;
+import io.flotilla.kafka.wire.message.ShareAcknowledgeRequestData;
+import io.flotilla.kafka.wire.message.ShareAcknowledgeResponseData;
+import io.flotilla.kafka.wire.message.ShareAcknowledgeResponseData.ShareAcknowledgeTopicResponse;
+import io.flotilla.kafka.wire.message.ShareFetchRequestData;
+import io.flotilla.kafka.wire.message.ShareFetchResponseData;
+import io.flotilla.kafka.wire.message.ShareFetchResponseData.AcquiredRecords;
+import io.flotilla.kafka.wire.message.ShareFetchResponseData.PartitionData;
+import io.flotilla.kafka.wire.message.ShareFetchResponseData.ShareFetchableTopicResponse;
+import io.flotilla.kafka.wire.protocol.ApiKeys;
+import io.flotilla.kafka.wire.protocol.Errors;
+import io.flotilla.node.broker.cluster.TopologyApi;
+import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.node.broker.work.ShareRecordApi;
+import io.flotilla.node.broker.work.ShareRecordApi.Acks;
+import io.flotilla.node.broker.work.ShareRecordApi.Slot;
+import io.flotilla.node.broker.work.ShareRecordApi.Update;
+import io.flotilla.node.kafka.call.Api;
+import io.flotilla.node.kafka.call.Call;
+import io.flotilla.node.kafka.call.KafkaErrors;
+import io.flotilla.node.kafka.call.RecordParts;
+import io.flotilla.node.kafka.call.TopicIds;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.v1.ReceiveRequest;
+import io.flotilla.proto.v1.SettleRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * ShareFetch and ShareAcknowledge. A fetch is a Settle call and then a Receive call, so no quota
+ * delays its answers. It never gets more than its number of records, which suits both acquire
+ * modes. Thread-safe.
+ */
+record ShareRecords(ShareRecordApi work, TopologyApi topology) {
+  /** Clients repeat a failed fetch at once. */
+  private static final int PAUSE_MS = 100;
+
+  /** The estimated heap of a partition in a response. */
+  private static final long PARTITION_BYTES = 256;
+
+  List<Api<?>> apis() {
+    return List.of(
+        Api.of(
+            ApiKeys.SHARE_FETCH,
+            1,
+            2,
+            ShareFetchRequestData.class,
+            (request, call) -> new Exchange(call).fetch(request)),
+        Api.of(
+            ApiKeys.SHARE_ACKNOWLEDGE,
+            1,
+            2,
+            ShareAcknowledgeRequestData.class,
+            (request, call) -> new Exchange(call).acknowledge(request)));
+  }
+
+  private static Slot newSlot(Call call) {
+    Slot slot = new Slot();
+    call.connection().whenClosed(slot::close);
+    return slot;
+  }
+
+  /** Java's consumer throws at most other errors. It logs a warning for the unknown one. */
+  private static Errors fetchError(FlotillaException why) {
+    return switch (why.reason()) {
+      case ERROR_REASON_PERMISSION_DENIED,
+          ERROR_REASON_PARTITION_NOT_FOUND,
+          ERROR_REASON_WRONG_TOPIC_INCARNATION ->
+          KafkaErrors.of(why);
+      case ERROR_REASON_GROUP_LIMIT -> Errors.UNKNOWN_SERVER_ERROR;
+      default -> Errors.NOT_LEADER_OR_FOLLOWER;
+    };
+  }
+
+  /** One request. Its steps run one after the other. */
+  private final class Exchange {
+    private final Call call;
+    private final Slot slot;
+    private final Map<PartitionId, List<Acks>> listed = new TreeMap<>();
+    private final Map<Uuid, Map<Integer, PartitionData>> results = new LinkedHashMap<>();
+    private final ShareFetchResponseData response = new ShareFetchResponseData();
+
+    Exchange(Call call) {
+      this.call = call;
+      this.slot = call.connection().state(Slot.class, () -> newSlot(call));
+    }
+
+    CompletableFuture<ShareFetchResponseData> fetch(ShareFetchRequestData request) {
+      for (var topic : request.topics()) {
+        for (var one : topic.partitions()) {
+          list(
+              topic.topicId(),
+              one.partitionIndex(),
+              Lists.transform(
+                  one.acknowledgementBatches(),
+                  acks ->
+                      new Acks(acks.firstOffset(), acks.lastOffset(), acks.acknowledgeTypes())));
+        }
+      }
+      List<PartitionId> forgotten =
+          request.forgottenTopicsData().stream()
+              .flatMap(
+                  topic ->
+                      topic.partitions().stream().flatMap(one -> id(topic.topicId(), one).stream()))
+              .toList();
+      int epoch = request.shareSessionEpoch();
+      boolean receives =
+          epoch != ShareRecordApi.LAST_EPOCH && request.maxRecords() > 0 && !request.isRenewAck();
+      return settle(
+              new Update(
+                  Strings.nullToEmpty(request.groupId()),
+                  Strings.nullToEmpty(request.memberId()),
+                  epoch,
+                  true,
+                  request.isRenewAck(),
+                  listed,
+                  forgotten))
+          .thenCompose(
+              done -> receives ? receive(request) : CompletableFuture.completedFuture(null))
+          .thenApply(done -> fetched());
+    }
+
+    private ShareFetchResponseData fetched() {
+      results.forEach(
+          (id, partitions) -> {
+            var topic = new ShareFetchableTopicResponse().setTopicId(id);
+            response.responses().add(topic.setPartitions(List.copyOf(partitions.values())));
+          });
+      return response.setAcquisitionLockTimeoutMs(slot.lockMs());
+    }
+
+    CompletableFuture<ShareAcknowledgeResponseData> acknowledge(
+        ShareAcknowledgeRequestData request) {
+      for (var topic : request.topics()) {
+        for (var one : topic.partitions()) {
+          list(
+              topic.topicId(),
+              one.partitionIndex(),
+              Lists.transform(
+                  one.acknowledgementBatches(),
+                  acks ->
+                      new Acks(acks.firstOffset(), acks.lastOffset(), acks.acknowledgeTypes())));
+        }
+      }
+      return settle(
+              new Update(
+                  Strings.nullToEmpty(request.groupId()),
+                  Strings.nullToEmpty(request.memberId()),
+                  request.shareSessionEpoch(),
+                  false,
+                  request.isRenewAck(),
+                  listed,
+                  List.of()))
+          .thenApply(done -> acknowledged());
+    }
+
+    private ShareAcknowledgeResponseData acknowledged() {
+      var all = new ShareAcknowledgeResponseData().setAcquisitionLockTimeoutMs(slot.lockMs());
+      results.forEach(
+          (id, partitions) -> {
+            var topic = new ShareAcknowledgeTopicResponse().setTopicId(id);
+            for (PartitionData one : partitions.values()) {
+              var result =
+                  new ShareAcknowledgeResponseData.PartitionData()
+                      .setPartitionIndex(one.partitionIndex())
+                      .setErrorCode(one.acknowledgeErrorCode())
+                      .setErrorMessage(one.acknowledgeErrorMessage());
+
+              topic.partitions().add(result);
+            }
+            all.responses().add(topic);
+          });
+      return all;
+    }
+
+    private Optional<PartitionId> id(Uuid topic, int partition) {
+      int number = TopicIds.number(topology.clusterId(), topic);
+      return number > 0 && partition >= 0
+          ? Optional.of(new PartitionId(number, partition))
+          : Optional.empty();
+    }
+
+    private void list(Uuid topic, int partition, List<Acks> acks) {
+      PartitionData result = result(topic, partition);
+      short unknown =
+          (partition < 0 ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.UNKNOWN_TOPIC_ID).code();
+      id(topic, partition)
+          .ifPresentOrElse(
+              id -> listed.computeIfAbsent(id, any -> new ArrayList<>()).addAll(acks),
+              () ->
+                  result
+                      .setErrorCode(unknown)
+                      .setAcknowledgeErrorCode(acks.isEmpty() ? 0 : unknown));
+    }
+
+    private PartitionData result(PartitionId id) {
+      return result(TopicIds.of(topology.clusterId(), id.topicId()), id.partition());
+    }
+
+    private PartitionData result(Uuid topic, int partition) {
+      return results
+          .computeIfAbsent(topic, any -> new TreeMap<>())
+          .computeIfAbsent(
+              partition,
+              any -> {
+                call.add(PARTITION_BYTES);
+                PartitionData result = new PartitionData().setPartitionIndex(partition);
+
+                return result.setRecords(new RecordParts(List.of()));
+              });
+    }
+
+    private CompletableFuture<Void> settle(Update update) {
+      return call.admit(SettleRequest.getDescriptor())
+          .thenCompose(admission -> work.settleShared(admission, slot, update))
+          .thenAcceptAsync(failed -> failed.forEach(this::refused), call);
+    }
+
+    /** A denial has no message, since that would name the topic. */
+    private void refused(PartitionId id, FlotillaException why) {
+      Errors error = KafkaErrors.of(why);
+      result(id)
+          .setAcknowledgeErrorCode(error.code())
+          .setAcknowledgeErrorMessage(
+              error == Errors.TOPIC_AUTHORIZATION_FAILED ? null : why.getMessage());
+    }
+
+    /** Never fails, or the consumer would not learn that its answers count. */
+    private CompletableFuture<Void> receive(ShareFetchRequestData request) {
+      var limits =
+          new ShareRecordApi.Limits(
+              request.maxRecords(),
+              request.maxBytes(),
+              request.maxWaitMs(),
+              GroupApis.forwards(call));
+      long earliest = System.nanoTime() + Math.min(PAUSE_MS, request.maxWaitMs()) * 1_000_000L;
+      return call.admit(ReceiveRequest.getDescriptor(), Duration.ofMillis(request.maxWaitMs()))
+          .thenCompose(admission -> work.receiveShared(admission, slot, limits))
+          .handle((found, thrown) -> thrown == null ? add(found) : throttled(thrown))
+          .thenCompose(
+              hasRecords ->
+                  hasRecords
+                      ? CompletableFuture.completedFuture(null)
+                      : call.after(
+                          Duration.ofNanos(earliest - System.nanoTime()),
+                          () -> CompletableFuture.completedFuture(null)));
+    }
+
+    private boolean throttled(Throwable thrown) {
+      Duration pause = StatusMapper.rejection(thrown).retryAfter();
+      response.setThrottleTimeMs(pause == null ? 0 : Ints.saturatedCast(pause.toMillis()));
+      return false;
+    }
+
+    /** It names no leader, so the client asks for metadata. */
+    private void failed(PartitionId id, FlotillaException why) {
+      PartitionData result = result(id).setErrorCode(fetchError(why).code());
+      result.currentLeader().setLeaderId(-1).setLeaderEpoch(-1);
+    }
+
+    private boolean add(ShareRecordApi.Result found) {
+      found.failed().forEach(this::failed);
+      ShareRecordApi.Acquired acquired = found.acquired();
+      if (acquired != null) {
+        PartitionData result =
+            result(acquired.id()).setRecords(new RecordParts(acquired.batches()));
+        for (ShareRecordApi.Range one : acquired.ranges()) {
+          var range = new AcquiredRecords().setFirstOffset(one.first()).setLastOffset(one.last());
+          result
+              .acquiredRecords()
+              .add(range.setDeliveryCount(Shorts.saturatedCast(one.deliveries())));
+        }
+      }
+      return acquired != null;
+    }
+  }
+}

@@ -15,4 +15,8 @@ public final class NodeParts {
   public static Store store(FlotillaNode node) {
     return node.store;
   }
+
+  public static String metrics(FlotillaNode node) {
+    return node.meters.scrape();
+  }
 }

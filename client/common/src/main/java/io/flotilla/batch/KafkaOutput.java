@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One record batch as a Kafka consumer gets it. Its leader epoch is -1. Immutable.
+ * One record batch as a Kafka consumer gets it. Its leader epoch is -1 at first. Immutable.
  *
  * @param parts its bytes, in order. They may share a stored batch's array
  * @param nextOffset the offset at which the consumer continues
@@ -137,6 +137,21 @@ public record KafkaOutput(List<ByteBuffer> parts, int bytes, int records, long n
       var unused = out.add(next - 1, ABORT, 0);
     }
     return out.end(next, marker);
+  }
+
+  /** Its bytes with a leader epoch, which Kafka's checksum does not cover. */
+  public List<ByteBuffer> partsInEpoch(int epoch) {
+    ByteBuffer first = parts.get(0);
+    ByteBuffer front =
+        ByteBuffer.allocate(KafkaBatch.MAGIC_AT)
+            .put(first.slice(first.position(), KafkaBatch.LEADER_EPOCH_AT))
+            .putInt(epoch);
+    List<ByteBuffer> all = new ArrayList<>(parts);
+    all.set(0, front.flip());
+    if (first.remaining() > KafkaBatch.MAGIC_AT) {
+      all.add(1, first.slice().position(KafkaBatch.MAGIC_AT).slice());
+    }
+    return all;
   }
 
   /** Writes an uncompressed batch. */

@@ -119,7 +119,7 @@ public final class FlotillaNode implements AutoCloseable {
   private final Backups backups;
   private final Broker broker;
   private final Listeners listeners;
-  private final NodeMeters meters;
+  final NodeMeters meters;
   private final MetricsSetup metricsSetup;
   private final Web web;
   private final NodeSecurity security;

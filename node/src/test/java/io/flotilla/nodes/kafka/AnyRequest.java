@@ -74,6 +74,9 @@ final class AnyRequest {
   final ApiKeys key;
   final short version;
 
+  /** The id of the topic {@link #NAME}, for versions without names. */
+  Uuid topicId = Uuid.ZERO_UUID;
+
   private AnyRequest(ApiKeys key, short version) {
     this.key = key;
     this.version = version;
@@ -119,7 +122,7 @@ final class AnyRequest {
     return Arrays.copyOf(out.putInt(0, out.position() - Integer.BYTES).array(), out.position());
   }
 
-  private static void write(Type type, String field, ByteBuffer out) {
+  private void write(Type type, String field, ByteBuffer out) {
     if (type instanceof Schema schema) {
       if (type.isNullable()) {
         out.put((byte) 1);
@@ -132,6 +135,8 @@ final class AnyRequest {
         out.putInt(1);
       }
       write(type.arrayElementType().orElseThrow(), field, out);
+    } else if (field.equals("topic_id") && (key == ApiKeys.FETCH || key == ApiKeys.PRODUCE)) {
+      type.write(out, topicId);
     } else if (Set.of("transactional_id", "server_assignor").contains(field) && type.isNullable()) {
       type.write(out, null);
     } else {

@@ -49,6 +49,10 @@ class KafkaAccessMatrixTest {
     try (RawClient client = cluster.raw(1)) {
       offered = AnyRequest.offeredTo(client);
     }
+    try (RawClient client = cluster.raw(1, cluster.user("finder", "--role", "admin"))) {
+      var id = Records.topicId(client, AnyRequest.NAME);
+      offered.forEach(request -> request.topicId = id);
+    }
     assertThat(offered).hasSizeGreaterThan(40);
   }
 

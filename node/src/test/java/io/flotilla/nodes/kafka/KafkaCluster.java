@@ -32,7 +32,7 @@ final class KafkaCluster implements AutoCloseable {
     this(size, dir, Map.of());
   }
 
-  /** The settings are variables such as {@code FLOTILLA_TOPICS_AUTO_CREATE}. */
+  /** The settings are variables such as {@code FLOTILLA_TOPICS_AUTO_CREATE}. $id is the node's. */
   KafkaCluster(int size, Path dir, Map<String, String> settings) throws Exception {
     List<ClusterNode> all = LocalCluster.addresses(size);
     nodes = LocalCluster.of(all, self -> config(self, all, dir, settings));
@@ -49,7 +49,7 @@ final class KafkaCluster implements AutoCloseable {
     variables.put("FLOTILLA_DISK_RESERVE_BYTES", "1MiB");
     variables.put("FLOTILLA_KAFKA_PORT", "" + FreePorts.take());
     variables.put("FLOTILLA_KAFKA_SINGLE_PORT", "" + FreePorts.take());
-    variables.putAll(settings);
+    settings.forEach((name, value) -> variables.put(name, value.replace("$id", "" + self.id())));
     NodeConfig config = ConfigLoader.read(null, variables).config();
     ports.put(self.id(), config.kafka());
     return config;

@@ -116,7 +116,7 @@ class KafkaDataRequestsTest {
       assertThat(Records.values(read)).hasSize(10);
       assertThat(List.of(read.highWatermark(), read.lastStableOffset())).containsOnly(10L);
     }
-    for (int version = 1; version <= 7; version++) {
+    for (int version = 1; version <= 11; version++) {
       assertThat(offset(client, version, topic, -1).offset()).isEqualTo(10);
     }
     var request = new OffsetForLeaderEpochRequestData();
@@ -126,7 +126,7 @@ class KafkaDataRequestsTest {
       var response = client.call(version, request, OffsetForLeaderEpochResponseData.class);
       assertThat(response.topics().find(topic).partitions())
           .map(end -> end.leaderEpoch() + " " + end.endOffset())
-          .containsExactly("7 10");
+          .containsExactly("7 " + Long.MAX_VALUE);
     }
     var listed =
         client.call(

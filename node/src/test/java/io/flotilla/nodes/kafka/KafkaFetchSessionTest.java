@@ -102,6 +102,17 @@ class KafkaFetchSessionTest {
     assertThat(values(fetch(second, 1).setMaxBytes(1))).containsExactly("b");
   }
 
+  /** Java's consumer 3.9 would not ask for it while it has records of earlier responses. */
+  @Test
+  void aPartitionWhoseRecordsGotNoRoomIsNotListed() throws IOException {
+    publish(first, "a");
+    publish(second, "b");
+
+    assertThat(send(new FetchRequestData().setMaxBytes(1)).responses())
+        .map(one -> one.topic())
+        .containsExactly(first);
+  }
+
   @Test
   void aDeletedTopicIsReportedEachTime() throws IOException {
     flotilla.admin().deleteTopic(first);

@@ -71,7 +71,7 @@ class KafkaMetadataTest {
                       .containsExactly(cluster.port(1), cluster.port(2), cluster.port(3));
                   assertThat(found.topics().find("orders").partitions())
                       .hasSize(3)
-                      .allMatch(one -> one.leaderId() > 0 && one.leaderEpoch() == -1);
+                      .allMatch(one -> one.leaderId() > 0 && one.leaderEpoch() != 0);
                 });
       }
     }

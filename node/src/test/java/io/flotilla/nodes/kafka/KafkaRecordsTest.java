@@ -301,6 +301,10 @@ class KafkaRecordsTest {
                     .containsExactly("1b", "3d", "4a", "6c"));
 
     cluster.nodes.flotilla(0, "verify", "latest");
+    try (RawClient raw = new RawClient(cluster.port(Records.leader(cluster, "latest", 1, 2, 3)))) {
+      var read = Records.read(raw, Records.fetch("latest", 7).setIsolationLevel((byte) 1));
+      assertThat(Records.batches(read)).isNotEmpty().noneMatch(one -> one.isControlBatch());
+    }
 
     for (String isolation : List.of("read_uncommitted", "read_committed")) {
       try (KafkaConsumer<String, String> consumer =
@@ -342,6 +346,10 @@ class KafkaRecordsTest {
       assertThat(read(List.of(tiered), 100)).isEqualTo(values(100));
       var found = admin.listOffsets(Map.of(tiered, OffsetSpec.forTimestamp(1)));
       assertThat(found.partitionResult(tiered).get().offset()).isZero();
+      for (var spec : List.of(OffsetSpec.earliestLocal(), OffsetSpec.latestTiered())) {
+        assertThat(admin.listOffsets(Map.of(tiered, spec)).partitionResult(tiered).get().offset())
+            .isPositive();
+      }
     }
   }
 }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.collect.Maps;
 import java.io.EOFException;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.requests.RequestHeader;
@@ -45,6 +47,12 @@ final class ScriptedClient implements AutoCloseable {
       json = json.replace(variable.getKey(), variable.getValue());
     }
     JsonNode request = JSON.readTree(json);
+    if (version >= 13 && (api == ApiKeys.FETCH || api == ApiKeys.PRODUCE)) {
+      for (JsonNode topic : request.path(api == ApiKeys.FETCH ? "topics" : "topic_data")) {
+        ((ObjectNode) topic)
+            .put("topic_id", idOf(topic.path("topic").asText(topic.path("name").asText())));
+      }
+    }
     Pattern until = Pattern.compile(request.path("_until").asText());
     Object response = call(api, version, request);
     if (!until.matcher(response.toString()).find()) {
@@ -63,6 +71,11 @@ final class ScriptedClient implements AutoCloseable {
       kept.put("$" + field.asText(), found.group(1));
     }
     return withVariables(response);
+  }
+
+  private String idOf(String topic) throws IOException {
+    Uuid id = Records.topicId(connection, topic);
+    return (id.equals(Uuid.ZERO_UUID) ? new Uuid(7, 7) : id).toString();
   }
 
   private Object withVariables(Object tree) {

@@ -45,7 +45,7 @@ public final class KafkaServer {
   private static List<Api<?>> apis(NodeConfig config, Broker broker) {
     List<Api<?>> all = new ArrayList<>(new Sasl(broker.connectionLogins()).apis());
     all.add(new Metadata(broker.topology()).api());
-    all.add(new Produce(broker.recordPublish()).api());
+    all.add(new Produce(broker.recordPublish(), broker.topology()).api());
     all.add(
         new InitProducerId(
                 broker.publish(),
@@ -54,7 +54,7 @@ public final class KafkaServer {
             .api());
     all.addAll(new TransactionSteps(broker.kafkaTransactions()).apis());
     all.addAll(new TransactionListings(broker.kafkaListings()).apis());
-    all.add(new Fetch(broker.recordRead()).api());
+    all.add(new Fetch(broker.recordRead(), broker.topology()).api());
     all.addAll(new Offsets(broker.recordRead()).apis());
     all.addAll(new DescribeCalls(new Metadata(broker.topology())).apis());
     all.addAll(AdminApis.of(config, broker));

@@ -10,6 +10,7 @@ import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.state.v1.KafkaEndpoint;
 import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.NoteNodeStart;
 import io.flotilla.proto.state.v1.RegisterNode;
 import io.flotilla.retry.Backoff;
 import io.flotilla.task.CommonPool;
@@ -37,6 +38,7 @@ public final class Registration implements AutoCloseable {
   private final Readiness readiness;
   private final RegisterNode self;
   private final List<KafkaEndpoint> kafka;
+  private final boolean servesKafka;
   private final AtomicBoolean addsEndpoints = new AtomicBoolean();
   private final CountDownLatch known = new CountDownLatch(1);
   private final AtomicInteger recoveries = new AtomicInteger();
@@ -60,6 +62,7 @@ public final class Registration implements AutoCloseable {
                         .setPort(listener.advertisedPort())
                         .build())
             .toList();
+    this.servesKafka = !config.kafka().listeners(node).isEmpty();
     this.router = router;
     this.readiness = readiness;
     this.self =
@@ -90,6 +93,21 @@ public final class Registration implements AutoCloseable {
     recoveries.set(router.image().recoveries());
     router.onImage(this::compareAfterRecovery);
     compare();
+    if (servesKafka) {
+      var unused =
+          RetryLoop.until(() -> closed, PAUSE, fault -> {})
+              .run(this::noteStart)
+              .thenRun(() -> router.epochFence().started(router.image()));
+    }
+  }
+
+  /** Completes when this node's metadata has the start. Below Kafka's level there are no epochs. */
+  private CompletableFuture<Void> noteStart() {
+    if (router.image().featureLevel() < MetadataLimits.KAFKA_LEVEL) {
+      return CompletableFuture.completedFuture(null);
+    }
+    var command = MetadataCommand.newBuilder().setNoteNodeStart(NoteNodeStart.getDefaultInstance());
+    return router.propose(command.build(), TRY, null).thenCompose(noted -> router.catchUp());
   }
 
   /** The recovered metadata may be older than this node's last registration. */

@@ -33,6 +33,11 @@ public final class TopicTraffic {
     deliveredBytes.add(bytes);
   }
 
+  /** Records bytes that were sent to a Kafka consumer. */
+  public void fetched(TrafficMeters.Rack rack, long bytes) {
+    meters.fetched(rack, bytes);
+  }
+
   /** Records the time from an event's append to its delivery to a waiting reader. */
   public void arrived(long ageMs) {
     meters.endToEnd().record(Math.max(0, ageMs), TimeUnit.MILLISECONDS);

@@ -4,13 +4,17 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.flotilla.node.model.Time;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.DoubleConsumer;
 import java.util.function.IntFunction;
 import java.util.function.ToLongFunction;
@@ -49,6 +53,12 @@ public final class TrafficMeters {
           "Bytes of delivered events: the stored size for batches, the sent size for single"
               + " events.",
           "topic");
+  static final Metric FETCHED_BYTES =
+      Metric.counter(
+          "flotilla_kafka_fetched_bytes_total",
+          "Bytes that Kafka consumers fetched from this node's own replicas. The kind compares"
+              + " their client.rack with the node's rack: same_rack, other_rack or unknown_rack.",
+          "kind");
   static final Metric BATCH_EVENTS =
       Metric.counts("flotilla_batch_events", "Events per batch appended on this node.");
   static final Metric ENTRY_BATCHES =
@@ -74,10 +84,26 @@ public final class TrafficMeters {
           PUBLISHED_BYTES,
           DELIVERED_EVENTS,
           DELIVERED_BYTES,
+          FETCHED_BYTES,
           BATCH_EVENTS,
           ENTRY_BATCHES,
           PUBLISH,
           END_TO_END);
+
+  /** Where a consumer is, seen from this node. */
+  public enum Rack {
+    SAME,
+    OTHER,
+    UNKNOWN;
+
+    /** Compares two racks, which are empty if they are not set. */
+    public static Rack of(String consumer, String node) {
+      if (consumer.isEmpty() || node.isEmpty()) {
+        return UNKNOWN;
+      }
+      return consumer.equals(node) ? SAME : OTHER;
+    }
+  }
 
   /** How often the topics are ranked by traffic. */
   private static final Duration RANK_EVERY = Duration.ofMinutes(1);
@@ -86,6 +112,7 @@ public final class TrafficMeters {
 
   private final Map<Integer, TopicTraffic> topics = new ConcurrentHashMap<>();
   private final Map<SeriesByLabel, ToLongFunction<TopicTraffic.Sum>> series;
+  private final Map<Rack, LongAdder> fetched = new EnumMap<>(Rack.class);
   private final DoubleConsumer batchEvents;
   private final DoubleConsumer entryBatches;
   private final Latency publish;
@@ -119,6 +146,10 @@ public final class TrafficMeters {
     this.entryBatches = meters.sizes(ENTRY_BATCHES);
     this.publish = meters.latency(PUBLISH);
     this.endToEnd = meters.latency(END_TO_END);
+    for (Rack rack : Rack.values()) {
+      fetched.put(
+          rack, meters.counter(FETCHED_BYTES, rack.name().toLowerCase(Locale.ROOT) + "_rack"));
+    }
     this.series =
         Map.of(
             meters.series(PUBLISHED_EVENTS), TopicTraffic.Sum::publishedEvents,
@@ -140,6 +171,10 @@ public final class TrafficMeters {
   void published(int events, long nanos) {
     batchEvents.accept(events);
     publish.record(nanos, TimeUnit.NANOSECONDS);
+  }
+
+  void fetched(Rack rack, long bytes) {
+    Objects.requireNonNull(fetched.get(rack)).add(bytes);
   }
 
   Latency endToEnd() {

@@ -33,6 +33,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -288,7 +289,11 @@ public final class Partition {
     if (next >= end) {
       tail.wanted();
     }
-    return new ReadResult(visible, next, bounds);
+    boolean endsAborted =
+        last >= 0
+            && (visible.isEmpty() || BatchOffsets.next(visible.get(visible.size() - 1)) < next);
+    return new ReadResult(
+        visible, next, bounds, endsAborted ? batches.get(last).getAppendTimeUnixMs() : 0);
   }
 
   /** After a read: the rows may have been deleted, so an empty result could be wrong. */
@@ -406,6 +411,11 @@ public final class Partition {
       return run(events.log.searchEnd(timeMs, end));
     }
 
+    /** See {@link LogReader#lostFrom}. */
+    public CompletableFuture<OptionalLong> lostFrom(long endThen, long end) {
+      return run(() -> events.log.lostFrom(endThen, end));
+    }
+
     private <T> CompletableFuture<T> run(Supplier<T> search) {
       try {
         T found = search.get();
@@ -442,6 +452,16 @@ public final class Partition {
   /** Whether a reader must continue on another node, because this replica is closed or stale. */
   public boolean refusesReaders() {
     return closed() || replica.isStale();
+  }
+
+  /** Whether this replica is in touch with a leader, and lags by at most seconds. */
+  public boolean follows() {
+    return !refusesReaders() && !replica.isCatchingUp();
+  }
+
+  /** On the leader: whether a peer is healthy and nearly in sync. */
+  public boolean hasFitFollower(String peer) {
+    return replica.health().unfitness(peer) == 0 && replica.isCaughtUp(peer);
   }
 
   /** The present term of its Raft group, as this replica knows it. */

@@ -11,8 +11,14 @@ import java.util.List;
  * @param batches stored batches in order; the first may start before the requested offset
  * @param nextOffset the offset for the next read
  * @param bounds those of the log at the time of the read
+ * @param abortedUnixMs if the last batch was left out as aborted, its append time; otherwise 0
  */
-public record ReadResult(List<StoredBatch> batches, long nextOffset, LogBounds bounds) {
+public record ReadResult(
+    List<StoredBatch> batches, long nextOffset, LogBounds bounds, long abortedUnixMs) {
+
+  public ReadResult(List<StoredBatch> batches, long nextOffset, LogBounds bounds) {
+    this(batches, nextOffset, bounds, 0);
+  }
 
   /** Undoes the leader's compression, for a reader without that codec. */
   public ReadResult asSent() {

@@ -47,6 +47,7 @@ public final class Router {
   private final MetadataClient metadata;
   private final MetadataLease lease = new MetadataLease(this);
   private final ProducerIds producerIds = new ProducerIds(this, lease);
+  private final EpochFence epochFence = new EpochFence();
   private final AddressBook addresses;
   private final AtomicInteger guesses = new AtomicInteger();
   private volatile boolean caughtUp;
@@ -271,12 +272,21 @@ public final class Router {
     return conditions().of(node).getReason();
   }
 
+  /** Whether this node is degraded. */
+  public boolean isDegraded() {
+    return conditions().isDegraded();
+  }
+
   public NodeConditions conditions() {
     return raft.conditions();
   }
 
   public RowSnapshots snapshots() {
     return partitions.snapshots();
+  }
+
+  public EpochFence epochFence() {
+    return epochFence;
   }
 
   public TopicLookup topics() {

@@ -97,6 +97,7 @@ class MovePlanTest {
             0,
             0,
             List.of(),
+            0,
             ProducerImage.EMPTY,
             BackupState.getDefaultInstance());
     return new MovePlan(image, states, PartitionConfig.defaults(), uses);

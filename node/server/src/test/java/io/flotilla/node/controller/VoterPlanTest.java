@@ -77,6 +77,7 @@ class VoterPlanTest {
         0,
         0,
         List.of(),
+        0,
         ProducerImage.EMPTY,
         BackupState.getDefaultInstance());
   }

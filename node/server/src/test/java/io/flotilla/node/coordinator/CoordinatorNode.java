@@ -114,6 +114,7 @@ public final class CoordinatorNode {
         recoveries,
         0,
         List.of(),
+        0,
         ProducerImage.EMPTY,
         BackupState.getDefaultInstance());
   }

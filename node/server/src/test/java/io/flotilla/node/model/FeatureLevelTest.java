@@ -35,6 +35,7 @@ class FeatureLevelTest {
           Map.entry("RegisterNode.kafka_endpoints", 3),
           Map.entry("RegisterNode.degraded", 3),
           Map.entry("MetadataCommand.mark_node", 3),
+          Map.entry("MetadataCommand.note_node_start", 3),
           Map.entry("AccessToken.scram_sha256", 3),
           Map.entry("AccessToken.scram_sha512", 3),
           Map.entry("MetadataCommand.alter_backup", 3),

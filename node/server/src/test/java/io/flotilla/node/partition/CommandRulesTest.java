@@ -211,6 +211,7 @@ class CommandRulesTest extends PartitionSetFixture {
         0,
         0,
         List.of(),
+        0,
         base.producers(),
         base.backup());
   }

@@ -288,7 +288,7 @@ class PartitionSetTest extends PartitionSetFixture {
         0,
         0,
         List.of(),
-        base.producers(),
+        0, base.producers(),
         BackupState.newBuilder().setRun(1).setRunning(true).build());
   }
 }

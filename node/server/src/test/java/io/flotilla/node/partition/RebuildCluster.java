@@ -243,6 +243,7 @@ final class RebuildCluster implements AutoCloseable {
         0,
         0,
         List.of(),
+        0,
         ProducerImage.EMPTY,
         BackupState.getDefaultInstance());
   }

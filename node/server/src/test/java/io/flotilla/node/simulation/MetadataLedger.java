@@ -90,6 +90,7 @@ final class MetadataLedger {
           REPORT_MEMBERS,
           DRAIN_NODES,
           MARK_NODE,
+          NOTE_NODE_START,
           CHANGE_VOTERS,
           REMOVE_NODE,
           RAISE_FEATURE_LEVEL,

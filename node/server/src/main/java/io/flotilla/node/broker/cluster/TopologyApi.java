@@ -10,6 +10,7 @@ import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.LeaderEpochs;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.TopicName;
 import io.flotilla.node.router.Route;
@@ -26,6 +27,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -60,7 +62,11 @@ public final class TopologyApi {
    * @param partitions by number
    */
   public record Topic(
-      String name, int topicId, List<Placement> partitions, @Nullable FlotillaException failure) {}
+      String name,
+      int topicId,
+      int leaderEpoch,
+      List<Placement> partitions,
+      @Nullable FlotillaException failure) {}
 
   /**
    * The answer.
@@ -99,6 +105,17 @@ public final class TopologyApi {
   public @Nullable String nameOf(int topicId) {
     TopicInfo topic = router.image().topic(topicId);
     return topic == null ? null : topic.name();
+  }
+
+  /**
+   * Tries to catch up if one of these topics may be too new for this node. Never fails, and
+   * completes at once or on the executor.
+   */
+  public CompletableFuture<?> awaitTopics(List<Integer> topicIds, Executor executor) {
+    return router
+        .topics()
+        .showing(image -> topicIds.stream().allMatch(id -> id < image.nextTopicId()), executor)
+        .exceptionallyAsync(behind -> router.image(), executor);
   }
 
   /**
@@ -161,7 +178,12 @@ public final class TopologyApi {
                         .thenApply(topic -> placed(topic, context))
                         .exceptionally(
                             thrown ->
-                                new Topic(name, 0, List.of(), StatusMapper.rejection(thrown))))
+                                new Topic(
+                                    name,
+                                    0,
+                                    LeaderEpochs.NONE,
+                                    List.of(),
+                                    StatusMapper.rejection(thrown))))
             .toList());
   }
 
@@ -199,7 +221,8 @@ public final class TopologyApi {
       PartitionId id = topic.partition(i);
       partitions.add(byRaftGroup.computeIfAbsent(topic.groups().get(i), any -> placement(id)));
     }
-    return new Topic(topic.name(), topic.topicId(), partitions, null);
+    return new Topic(
+        topic.name(), topic.topicId(), router.image().leaderEpoch(topic), partitions, null);
   }
 
   private Placement placement(PartitionId id) {

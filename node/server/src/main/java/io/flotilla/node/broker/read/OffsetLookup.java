@@ -91,6 +91,7 @@ final class OffsetLookup {
       Partition local, Position position, long end, RequestContext context) {
     ListedOffset.Builder response = ListedOffset.newBuilder().setPartition(local.id().partition());
     response.setStableOffset(local.bounds().stable());
+    response.setLocalStartOffset(local.cachedState().getLocalStartOffset());
     Histories histories = local.histories();
     CompletableFuture<?> searched = CompletableFuture.completedFuture(null);
     switch (position.getKind()) {
@@ -99,7 +100,13 @@ final class OffsetLookup {
         long timeMs = position.getTimeUnixMs();
         response.setOffset(end);
         if (timeMs != 0) {
-          searched = context.lookups(local).endAt(timeMs, end).thenAccept(response::setOffset);
+          Partition.TimeLookups lookups = context.lookups(local);
+          searched =
+              lookups
+                  .endAt(timeMs, end)
+                  .thenApply(response::setOffset)
+                  .thenCompose(then -> lookups.lostFrom(then.getOffset(), end))
+                  .thenAccept(lost -> lost.ifPresent(response::setLostFromOffset));
         }
       }
       case START_FROM_OFFSET -> {

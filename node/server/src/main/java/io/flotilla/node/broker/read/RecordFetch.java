@@ -10,11 +10,15 @@ import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.broker.stream.CallThreads;
 import io.flotilla.node.broker.stream.QuotaMeter;
 import io.flotilla.node.broker.stream.SerialExecutor;
+import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.metrics.TrafficMeters.Rack;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.LeaderEpochs;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.Router;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
 import java.util.List;
@@ -48,6 +52,7 @@ final class RecordFetch {
   private final Request request;
   private final BooleanSupplier leaving;
   private final Executor serial;
+  private final Rack rack;
   private final RecordSpace space;
   private final List<RecordPart> parts;
   private final AtomicBoolean woken = new AtomicBoolean();
@@ -71,6 +76,8 @@ final class RecordFetch {
     this.quota = quota;
     this.request = request;
     this.leaving = leaving;
+    NodeInfo self = router.image().node(router.nodeId());
+    this.rack = Rack.of(request.rack(), self == null ? "" : self.rack());
     this.serial = new SerialExecutor(context.account(), this::fail, () -> {});
     this.space = new RecordSpace(context.account(), request.bytesMax());
     this.parts =
@@ -92,30 +99,60 @@ final class RecordFetch {
         .thenCompose(topic -> place(part, topic))
         .exceptionally(
             thrown -> {
-              part.failure = StatusMapper.rejection(thrown);
+              part.failure = part.told(StatusMapper.rejection(thrown));
               return part;
             });
   }
 
   private CompletableFuture<RecordPart> place(RecordPart part, TopicInfo topic) {
     PartitionId id = topic.partition(part.wanted.partition());
+    requireSameLog(part.wanted, topic);
     Partition local = router.readable(id);
     if (local == null && !request.forwards()) {
       throw FlotillaException.notLeader("this node has no replica of " + id, null);
     }
     part.topic = topic;
     part.local = local;
+    // With a newer epoch, the consumer may know of a recovery that this node has missed.
+    int epoch = router.image().leaderEpoch(topic);
+    part.mayFollow =
+        rack == Rack.SAME
+            && !router.isDegraded()
+            && (epoch == LeaderEpochs.NONE || part.wanted.leaderEpoch() <= epoch);
     long offset = part.wanted.offset();
     if (local == null || offset <= local.bounds().end()) {
       return CompletableFuture.completedFuture(part);
     }
     // OFFSET_OUT_OF_RANGE resets the consumer, so only a confirmed leader may say it.
-    return new RecordOffsets(router, context, request.isolation(), request.forwards())
+    boolean forwards = request.forwards() || (part.mayFollow && local.follows());
+    return new RecordOffsets(router, context, request.isolation(), forwards)
         .ask(topic, id.partition(), StartPositions.at(offset))
         .thenApply(valid -> part);
   }
 
+  private void requireSameLog(RecordReadApi.Wanted wanted, TopicInfo topic) {
+    if (wanted.topicId() != 0 && wanted.topicId() != topic.topicId()) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND, "the topic was deleted");
+    }
+    if (router.epochFence().fences(wanted.leaderEpoch(), topic, router.image())) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_HISTORY_LOST, "the consumer must check its position");
+    }
+  }
+
+  private void redirect(RecordPart part) {
+    Partition led = part.local;
+    long offset = part.wanted.offset();
+    if (part.failure == null && led != null && led.leads() && offset >= led.logStartOffset()) {
+      part.follower = request.session().redirects.choose(router, led, request.rack(), offset);
+    }
+  }
+
   private void begin() {
+    if (rack == Rack.OTHER && !request.forwards()) {
+      parts.forEach(this::redirect);
+    }
     List<RecordPart> remote =
         parts.stream().filter(part -> part.local == null && part.failure == null).toList();
     if (!remote.isEmpty()) {
@@ -211,6 +248,7 @@ final class RecordFetch {
         }
       }
     }
+    parts.forEach(part -> part.count(rack));
     quota.passed(space.bytes());
     result.complete(new Fetched(parts.stream().map(RecordPart::end).toList(), quota.delayMs()));
   }

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.LongFunction;
 
 /** Looks up offsets for one request of a Kafka client. Thread-safe. */
@@ -42,6 +43,27 @@ final class RecordOffsets {
   }
 
   CompletableFuture<List<Answer>> answer(List<Question> questions) {
+    return each(questions, (topic, asked) -> answer(topic, asked.partition(), asked.timeMs()));
+  }
+
+  /** See {@link RecordReadApi#lostFrom}. */
+  CompletableFuture<List<Answer>> lostFrom(List<Question> questions) {
+    return each(
+        questions,
+        (topic, asked) -> {
+          var then =
+              Position.newBuilder()
+                  .setKind(StartFrom.START_FROM_LATEST)
+                  .setTimeUnixMs(asked.timeMs());
+          return list(topic, asked.partition(), then.build())
+              .thenApply(
+                  at ->
+                      at.hasLostFromOffset() ? new Answer(at.getLostFromOffset(), -1, null) : NONE);
+        });
+  }
+
+  private CompletableFuture<List<Answer>> each(
+      List<Question> questions, BiFunction<TopicInfo, Question, CompletableFuture<Answer>> lookup) {
     var topics = new PartitionLookup(router, context, Operation.OPERATION_DESCRIBE);
     return PeerCalls.all(
         questions.stream()
@@ -49,7 +71,7 @@ final class RecordOffsets {
                 asked ->
                     topics
                         .find(asked.topic(), asked.partition())
-                        .thenCompose(topic -> answer(topic, asked.partition(), asked.timeMs()))
+                        .thenCompose(topic -> lookup.apply(topic, asked))
                         .exceptionally(
                             thrown -> new Answer(-1, -1, StatusMapper.rejection(thrown))))
             .toList());
@@ -64,6 +86,10 @@ final class RecordOffsets {
       position.setKind(StartFrom.START_FROM_LATEST);
     } else if (timeMs == RecordReadApi.EARLIEST) {
       position.setKind(StartFrom.START_FROM_EARLIEST);
+    } else if (timeMs <= RecordReadApi.EARLIEST_LOCAL
+        && timeMs >= RecordReadApi.EARLIEST_NOT_TIERED) {
+      return list(topic, partition, position.setKind(StartFrom.START_FROM_EARLIEST).build())
+          .thenApply(at -> new Answer(tierBound(topic, at, timeMs), -1, null));
     } else {
       FieldChecks.notNegative("the timestamp", timeMs);
       position
@@ -73,12 +99,24 @@ final class RecordOffsets {
     return ask(topic, partition, position.build());
   }
 
+  /** An event counts as tiered once it has left the nodes' disks. */
+  private static long tierBound(TopicInfo topic, ListedOffset start, long kind) {
+    long local = Math.max(start.getOffset(), start.getLocalStartOffset());
+    if (kind == RecordReadApi.LATEST_TIERED) {
+      return local > start.getOffset() ? local - 1 : -1;
+    }
+    return kind == RecordReadApi.EARLIEST_LOCAL || topic.evicts() ? local : -1;
+  }
+
   /** Asks the leader. Fails with OFFSET_OUT_OF_RANGE for an offset that it does not have. */
   CompletableFuture<Answer> ask(TopicInfo topic, int partition, Position position) {
+    return list(topic, partition, position).thenApply(this::visible);
+  }
+
+  private CompletableFuture<ListedOffset> list(TopicInfo topic, int partition, Position position) {
     return new OffsetLookup(router)
         .list(topic, List.of(partition), position, context)
-        .thenApply(found -> Objects.requireNonNull(found.get(partition)))
-        .thenApply(this::visible);
+        .thenApply(found -> Objects.requireNonNull(found.get(partition)));
   }
 
   /** For a reader of committed events, the log ends at the stable offset. */

@@ -5,14 +5,17 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.batch.KafkaBatch;
 import io.flotilla.batch.KafkaOutput;
-import io.flotilla.node.broker.read.RecordReadApi.Filler;
 import io.flotilla.node.broker.read.RecordReadApi.Read;
 import io.flotilla.node.broker.read.RecordReadApi.Request;
 import io.flotilla.node.broker.read.RecordReadApi.Wanted;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.metrics.TrafficMeters;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Isolation;
+import io.flotilla.node.model.LeaderEpochs;
 import io.flotilla.node.model.LogBounds;
+import io.flotilla.node.model.Time;
 import io.flotilla.node.partition.LogCursor;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.ReadResult;
@@ -44,6 +47,12 @@ final class RecordPart {
 
   @Nullable FlotillaException failure;
 
+  /** Whether the replica on this node may serve the consumer without leading. */
+  boolean mayFollow;
+
+  /** The node to which the consumer is sent instead; 0 if none. */
+  int follower;
+
   private final Request request;
   private final RecordSpace space;
   private final RequestContext context;
@@ -60,6 +69,12 @@ final class RecordPart {
 
   /** The offset to which the records take the consumer. Only a gap is between the two. */
   private long covered;
+
+  /** Whether that gap has aborted events. */
+  private boolean aborted;
+
+  /** The leader epoch of the last batch before the position, if it is known. */
+  private int epoch = LeaderEpochs.NONE;
 
   RecordPart(
       Wanted wanted,
@@ -91,12 +106,12 @@ final class RecordPart {
           && reason != ErrorReason.ERROR_REASON_BACKUP_DAMAGED
           && (!request.forwards() || !ErrorClass.isTransient(reason));
     }
-    return stopped || (isBehind() && (space.bytes() > 0 || hasSkipped()));
+    return stopped || follower != 0 || (isBehind() && (space.bytes() > 0 || hasSkipped()));
   }
 
   /** Aborted events may be gigabytes. A fetch passes only some, and its filler says how many. */
   private boolean hasSkipped() {
-    return request.filler() == Filler.MARKER && covered < position;
+    return aborted && covered < position;
   }
 
   /** Whether events were left out. */
@@ -111,10 +126,16 @@ final class RecordPart {
       return;
     }
     try {
-      if (request.forwards() ? from.refusesReaders() : !from.leads()) {
+      if (request.forwards()
+          ? from.refusesReaders()
+          : !(from.leads() || (mayFollow && from.follows()))) {
         throw FlotillaException.notLeader("this node no longer serves " + from.id(), null);
       }
       from.gate().requireReadable();
+      if (follower != 0) {
+        bounds = from.bounds();
+        return;
+      }
       boolean first = cursor == null;
       if (cursor == null) {
         delivery = new Delivery(from.traffic());
@@ -122,7 +143,8 @@ final class RecordPart {
       }
       cursor.seek(position);
       bounds = from.bounds();
-      if ((first || isBehind()) && space.left() > 0 && (capacity() > 0 || space.takesAny())) {
+      boolean hasRoom = space.left() > 0 && (bytes > 0 || !space.isNearlyFull(wanted.bytesMax()));
+      if ((first || isBehind()) && hasRoom && (capacity() > 0 || space.takesAny())) {
         read(cursor);
       }
     } catch (FlotillaException why) {
@@ -141,7 +163,9 @@ final class RecordPart {
     }
     if (all && isBehind() && topic != null && topic.compacts()) {
       ReadResult rest = from.next(1); // A filler must not come alone, if possible.
-      position = rest.batches().isEmpty() ? rest.nextOffset() : position;
+      if (rest.batches().isEmpty()) {
+        passRest(rest);
+      }
       bounds = rest.bounds();
     }
   }
@@ -150,8 +174,16 @@ final class RecordPart {
   void fail(FlotillaException why) {
     if (why.reason() != ErrorReason.ERROR_REASON_THROTTLED) {
       stopped = true;
-      failure = bytes == 0 ? why : null;
+      failure = bytes == 0 ? told(why) : null;
     }
+  }
+
+  /** Whatever fails on a follower, the leader decides. So no follower resets a consumer. */
+  FlotillaException told(FlotillaException why) {
+    Partition from = local;
+    return from == null || request.forwards() || from.leads()
+        ? why
+        : FlotillaException.notLeader("only the leader can serve this read of " + from.id(), null);
   }
 
   private int capacity() {
@@ -167,9 +199,31 @@ final class RecordPart {
         return false;
       }
       position = Math.max(position, BatchOffsets.next(stored));
+      epoch = epochAt(stored.getAppendTimeUnixMs());
     }
-    position = Math.max(position, read.nextOffset());
+    passRest(read);
     return true;
+  }
+
+  /** Passes the offsets after the batches of a read. Their events were removed or aborted. */
+  private void passRest(ReadResult read) {
+    if (read.nextOffset() <= position) {
+      return;
+    }
+    position = read.nextOffset();
+    // Another node does not say which. A read passes removed events only at the end of the log.
+    boolean mayBeAborted = local == null && request.isolation() == Isolation.READ_COMMITTED;
+    if (read.abortedUnixMs() != 0 || mayBeAborted) {
+      epoch = epochAt(read.abortedUnixMs());
+      aborted |= !mayBeAborted || isBehind() || topic == null || !topic.compacts();
+    }
+  }
+
+  /** The epoch of the batch before the position. Epochs must not fall along the log. */
+  private int epochAt(long appendUnixMs) {
+    return local != null && position <= local.cachedState().getClockAheadBelowOffset()
+        ? LeaderEpochs.NONE
+        : LeaderEpochs.ofBatch(appendUnixMs, Time.SYSTEM.unixMs());
   }
 
   private boolean take(StoredBatch stored) {
@@ -187,13 +241,15 @@ final class RecordPart {
     }
     context.account().reserve(OBJECT_BYTES);
     space.take(output.bytes());
-    records.addAll(output.parts());
     if (delivery != null) {
       delivery.records(output, stored.getAppendTimeUnixMs(), bytes == 0);
     }
     bytes += output.bytes();
     position = output.nextOffset();
     covered = position;
+    aborted = false;
+    epoch = epochAt(stored.getAppendTimeUnixMs());
+    records.addAll(output.partsInEpoch(epoch));
     if (position < BatchOffsets.next(stored)) {
       space.discard(batch.getUncompressedBytes() - output.bytes());
       return false;
@@ -230,16 +286,23 @@ final class RecordPart {
   /** Ends the part. A consumer advances only by batches, so a gap at the end gets a filler. */
   Read end() {
     if (failure != null) {
-      return new Read(List.of(), UNKNOWN, failure);
+      return new Read(List.of(), UNKNOWN, false, 0, failure);
     }
-    Filler filler = request.filler();
-    if (covered < position && (bytes > 0 || filler != Filler.EMPTY_BATCH_NEVER_ALONE)) {
-      records.addAll(KafkaOutput.filler(covered, position, filler == Filler.MARKER).parts());
+    if (covered < position && (aborted || bytes > 0 || request.emptyBatchAlone())) {
+      records.addAll(KafkaOutput.filler(covered, position, aborted).partsInEpoch(epoch));
     }
-    return new Read(records, isHeard() ? bounds.atLeast(wanted.offset()) : UNKNOWN, null);
+    return new Read(
+        records, isHeard() ? bounds.atLeast(wanted.offset()) : UNKNOWN, isBehind(), follower, null);
   }
 
   boolean hasRecords() {
     return bytes > 0;
+  }
+
+  /** Counts the bytes that the replica on this node sends. */
+  void count(TrafficMeters.Rack rack) {
+    if (local != null && failure == null && bytes > 0) {
+      local.traffic().fetched(rack, bytes);
+    }
   }
 }

@@ -3,6 +3,7 @@ package io.flotilla.node.broker.read;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.broker.access.Admission;
 import io.flotilla.node.broker.request.BrokerSettings;
+import io.flotilla.node.budget.Holding;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Isolation;
 import io.flotilla.node.model.LogBounds;
@@ -22,25 +23,36 @@ public final class RecordReadApi {
 
   public static final long EARLIEST = -2;
   public static final long LARGEST_TIMESTAMP = -3;
+  public static final long EARLIEST_LOCAL = -4;
+  public static final long LATEST_TIERED = -5;
+  public static final long EARLIEST_NOT_TIERED = -6;
 
-  /** One partition of a fetch. */
-  public record Wanted(String topic, int partition, long offset, int bytesMax) {}
+  /** What one connection remembers between its fetches. */
+  public static final class Session {
+    final RackRedirects redirects;
 
-  /** How a consumer is moved over offsets that hold no events. */
-  public enum Filler {
-    /** A transaction marker. */
-    MARKER,
-    /** A batch without records. */
-    EMPTY_BATCH,
-    /** The same, but only after another batch. */
-    EMPTY_BATCH_NEVER_ALONE
+    public Session(String listener, Holding heap) {
+      redirects = new RackRedirects(listener, heap);
+    }
   }
+
+  /**
+   * One partition of a fetch.
+   *
+   * @param topicId 0 matches any
+   * @param leaderEpoch the current one, as the consumer knows it. If the log may have been replaced
+   *     since, the part fails with HISTORY_LOST
+   */
+  public record Wanted(
+      String topic, int topicId, int partition, long offset, int bytesMax, int leaderEpoch) {}
 
   /**
    * A fetch. It ends when it has {@code bytesMin}, a part has failed, or the time is up.
    *
    * @param forwards whether partitions that this node does not lead are read, too
    * @param zstd whether the consumer has this codec
+   * @param emptyBatchAlone whether the consumer can take a response with only an empty batch
+   * @param rack the consumer's; empty if it names none
    */
   public record Request(
       List<Wanted> parts,
@@ -50,15 +62,23 @@ public final class RecordReadApi {
       boolean forwards,
       boolean zstd,
       Isolation isolation,
-      Filler filler) {}
+      boolean emptyBatchAlone,
+      String rack,
+      Session session) {}
 
   /**
    * What was read from a partition. The bounds are -1 if they are not known.
    *
    * @param records whole record batches
+   * @param behind whether there was more to read
+   * @param follower the node from which the consumer should read instead; 0 if none
    */
   public record Read(
-      List<ByteBuffer> records, LogBounds bounds, @Nullable FlotillaException failure) {}
+      List<ByteBuffer> records,
+      LogBounds bounds,
+      boolean behind,
+      int follower,
+      @Nullable FlotillaException failure) {}
 
   /**
    * The answer to a fetch. Its records are charged to the call.
@@ -96,6 +116,18 @@ public final class RecordReadApi {
     return call.serveParts(
         (context, quota) ->
             new RecordOffsets(router, context, isolation, forwards).answer(questions));
+  }
+
+  /**
+   * Finds the offsets that a reader of the events appended before a time cannot have passed, unless
+   * some were lost. The answer is -1 if none were, or the time is 0.
+   */
+  public CompletableFuture<List<Answer>> lostFrom(
+      Admission call, List<Question> questions, boolean forwards) {
+    return call.serveParts(
+        (context, quota) ->
+            new RecordOffsets(router, context, Isolation.READ_UNCOMMITTED, forwards)
+                .lostFrom(questions));
   }
 
   /** Makes waiting fetches end soon. */

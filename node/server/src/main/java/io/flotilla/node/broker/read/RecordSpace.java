@@ -41,6 +41,11 @@ final class RecordSpace {
     return (int) Math.max(0, left);
   }
 
+  /** Whether a partition should rather be first in the next response than get only a scrap. */
+  boolean isNearlyFull(int wantedBytes) {
+    return bytes > BYTES_MAX / 4 * 3 && left < wantedBytes;
+  }
+
   /** Whether the next batch is taken whatever its size, so that the consumer advances (KIP-74). */
   boolean takesAny() {
     return bytes == 0 && allowsExcess;

@@ -19,6 +19,7 @@ import io.flotilla.proto.types.v1.StoredBatch;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -310,6 +311,31 @@ public final class LogReader {
       parsed = known;
     }
     return new Histories(partition, known.list(), end);
+  }
+
+  /**
+   * The highest position of a reader that has only read events from before some time, if the log
+   * may have lost others of that time. It has not if the same history goes on.
+   *
+   * @param endThen the result of {@link #searchEnd} for that time
+   */
+  public OptionalLong lostFrom(long endThen, long end) {
+    PartitionState state = state();
+    if (endThen < state.getClockAheadBelowOffset()) {
+      return OptionalLong.empty(); // Append times are not in order there.
+    }
+    long next = endThen;
+    if (endThen < Math.min(end, gapsBelow(state))) { // The reader may have had the removed events.
+      List<StoredBatch> later = read(endThen, end, 1);
+      next = later.isEmpty() ? end : Math.max(endThen, later.get(0).getBaseOffset());
+    }
+    long first = next;
+    boolean breaks =
+        next >= end
+            || endThen <= state.getLogStartOffset()
+            || histories().list().getFirstOffsetsList().stream()
+                .anyMatch(begin -> begin >= endThen && begin <= first);
+    return breaks ? OptionalLong.of(next) : OptionalLong.empty();
   }
 
   /** Whether the log is to be compacted, and how far. */

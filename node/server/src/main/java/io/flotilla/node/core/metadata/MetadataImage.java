@@ -1,6 +1,7 @@
 package io.flotilla.node.core.metadata;
 
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.LeaderEpochs;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.BackupState;
 import io.flotilla.proto.state.v1.JoinTokenSet;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param recoveries how often the metadata was recovered from a single replica
  * @param recoveredUnixMs the time of the last recovery; 0 = none
  * @param recoveryTimes identify the last forced recoveries, also those of other Raft groups
+ * @param nodeStartUnixMs when a node with a Kafka port last started
  * @param producers the keys of producer ids, and the epochs of named producers
  * @param backup the backup and the restores
  */
@@ -50,6 +52,7 @@ public record MetadataImage(
     int recoveries,
     long recoveredUnixMs,
     List<Long> recoveryTimes,
+    long nodeStartUnixMs,
     ProducerImage producers,
     BackupState backup) {
 
@@ -84,6 +87,7 @@ public record MetadataImage(
         0,
         0,
         List.of(),
+        0,
         ProducerImage.EMPTY,
         BackupState.getDefaultInstance());
   }
@@ -187,6 +191,7 @@ public record MetadataImage(
         recoveries,
         recoveredUnixMs,
         recoveryTimes,
+        nodeStartUnixMs,
         producers,
         backup);
   }
@@ -309,5 +314,23 @@ public record MetadataImage(
     return partition < 0 || partition >= topic.partitionCount()
         ? null
         : groups.get(topic.groups().get(partition));
+  }
+
+  /**
+   * The current epoch of a topic's partitions, for Kafka clients. It rises whenever a log may have
+   * been replaced, and not with a change of leader. A standby has none: its source's may be higher.
+   */
+  public int leaderEpoch(TopicInfo topic) {
+    return leaderEpoch(topic, nodeStartUnixMs);
+  }
+
+  /** The same, as if no node had started after a time. */
+  public int leaderEpoch(TopicInfo topic, long startUnixMs) {
+    long sinceMs =
+        Math.max(Math.max(startUnixMs, topic.createdUnixMs()), backup.getPromotedUnixMs());
+    for (long recoveryMs : recoveryTimes) {
+      sinceMs = Math.max(sinceMs, recoveryMs);
+    }
+    return topic.restoring().getReadable() ? LeaderEpochs.NONE : LeaderEpochs.current(sinceMs);
   }
 }

@@ -87,6 +87,7 @@ public final class MetadataMachine implements StateMachine {
       case OPEN_NAMED_PRODUCER -> producers.open(command.getOpenNamedProducer(), batch, outcome);
       case RECOVER_RAFT_GROUPS ->
           recoveries.recover(command.getRecoverRaftGroups(), command.getTimeUnixMs(), batch);
+      case NOTE_NODE_START -> nodes.noteStart(command.getTimeUnixMs(), batch);
       case MARK_NODE -> nodes.mark(command.getMarkNode(), batch);
       case REMOVE_NODE -> nodes.remove(command.getRemoveNode(), batch);
       case DRAIN_NODES -> nodes.drain(command.getDrainNodes(), batch);

@@ -107,6 +107,7 @@ public final class MetadataReader {
         counters.getRecoveries(),
         counters.getRecoveredUnixMs(),
         counters.getRecoveryTimesList(),
+        counters.getNodeStartUnixMs(),
         ProducerImage.of(
             counters,
             copy.getNamedProducersList().stream().sorted(ProducerImage.BY_SERIAL).toList()),

@@ -79,6 +79,7 @@ final class MetadataState {
               counters.getRecoveries(),
               counters.getRecoveredUnixMs(),
               counters.getRecoveryTimesList(),
+              counters.getNodeStartUnixMs(),
               producers(),
               backup);
       nodesOwned = false;

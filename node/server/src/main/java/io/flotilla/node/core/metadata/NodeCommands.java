@@ -63,6 +63,13 @@ record NodeCommands(MetadataState state) {
     state.raiseRevision(batch);
   }
 
+  void noteStart(long timeMs, WriteBatch batch) {
+    if (timeMs > state.counters().getNodeStartUnixMs()) {
+      state.setCounters(state.counters().toBuilder().setNodeStartUnixMs(timeMs).build(), batch);
+      state.raiseRevision(batch);
+    }
+  }
+
   /** Never true for a founder: it is in the metadata's Raft group however late it registers. */
   private boolean joinsAsObserver(RegisterNode command) {
     return command.getJoinsAbove() > 0

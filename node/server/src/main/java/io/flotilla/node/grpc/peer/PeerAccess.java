@@ -104,6 +104,7 @@ public record PeerAccess(NodeSecurity security) implements ServerInterceptor {
           DRAIN_NODES,
           REMOVE_NODE,
           MARK_NODE,
+          NOTE_NODE_START,
           RAISE_FEATURE_LEVEL,
           CHANGE_VOTERS,
           COMMAND_NOT_SET ->

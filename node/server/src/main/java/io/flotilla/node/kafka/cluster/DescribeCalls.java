@@ -139,6 +139,7 @@ public record DescribeCalls(Metadata metadata) {
               new DescribeTopicPartitionsResponsePartition()
                   .setPartitionIndex(one.partitionIndex())
                   .setLeaderId(one.leaderId())
+                  .setLeaderEpoch(one.leaderEpoch())
                   .setReplicaNodes(one.replicaNodes())
                   .setIsrNodes(one.isrNodes())
                   .setOfflineReplicas(one.offlineReplicas())

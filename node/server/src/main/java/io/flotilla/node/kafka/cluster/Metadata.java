@@ -36,13 +36,12 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Metadata API: the nodes, and the leader of each partition. Leader epochs are always -1,
- * because clients ignore metadata with a lower epoch, and a partition's Raft term can fall. The
- * controller is the node that answers. Thread-safe.
+ * The Metadata API: the nodes, and the leader of each partition. The controller is the node that
+ * answers. Thread-safe.
  */
 public record Metadata(TopologyApi topology) {
   public Api<MetadataRequestData> api() {
-    return Api.of(ApiKeys.METADATA, 0, 12, MetadataRequestData.class, this::serve)
+    return Api.of(ApiKeys.METADATA, 0, 13, MetadataRequestData.class, this::serve)
         .withErrors(Metadata::error);
   }
 
@@ -118,6 +117,7 @@ public record Metadata(TopologyApi topology) {
                     new Topic(
                         topic.name(),
                         topic.topicId(),
+                        topic.leaderEpoch(),
                         Collections.nCopies(topic.partitions().size(), here),
                         topic.failure()))
             .toList());
@@ -174,6 +174,7 @@ public record Metadata(TopologyApi topology) {
                   .setPartitionIndex(described.partitions().size())
                   .setErrorCode((led ? Errors.NONE : Errors.LEADER_NOT_AVAILABLE).code())
                   .setLeaderId(led ? at.leader() : -1)
+                  .setLeaderEpoch(topic.leaderEpoch())
                   .setReplicaNodes(at.replicas())
                   .setIsrNodes(
                       at.replicas().stream().filter(one -> !at.silent().contains(one)).toList())

@@ -1,12 +1,14 @@
 package io.flotilla.node.kafka.data;
 
+import io.flotilla.kafka.wire.Uuid;
 import io.flotilla.kafka.wire.message.FetchRequestData;
 import io.flotilla.kafka.wire.protocol.Errors;
 import io.flotilla.node.broker.read.RecordReadApi.Read;
-import io.flotilla.node.broker.read.RecordReadApi.Wanted;
 import io.flotilla.node.budget.Holding;
+import io.flotilla.node.kafka.call.Connection;
 import io.flotilla.node.model.LogBounds;
 import io.flotilla.node.model.TopicName;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,23 +31,33 @@ final class FetchSession {
   /** A small request must not cause more work than a large one could. */
   static final int PARTITIONS_MAX = 10_000;
 
-  /** Comparable, so that names with equal hash codes do not make the map slow. */
-  private record Key(String topic, int partition) implements Comparable<Key> {
+  /**
+   * A partition, by its topic's name or id. Comparable, so that equal hash codes do not make the
+   * map slow.
+   */
+  record PartitionKey(String topic, Uuid topicId, int partition)
+      implements Comparable<PartitionKey> {
+    private static final Comparator<PartitionKey> ORDER =
+        Comparator.comparingInt(PartitionKey::partition)
+            .thenComparing(PartitionKey::topic)
+            .thenComparing(PartitionKey::topicId);
+
     @Override
-    public int compareTo(Key other) {
-      return partition == other.partition
-          ? topic.compareTo(other.topic)
-          : Integer.compare(partition, other.partition);
+    public int compareTo(PartitionKey other) {
+      return ORDER.compare(this, other);
     }
   }
+
+  /** What a request has asked of a partition. */
+  record Listed(PartitionKey key, long offset, int bytesMax, int leaderEpoch) {}
 
   /**
    * @param sent the bounds that the consumer knows; null if it knows none
    */
-  private record Known(Wanted wanted, @Nullable LogBounds sent) {}
+  private record Known(Listed wanted, @Nullable LogBounds sent) {}
 
   /** In the order in which they are read. */
-  private Map<Key, Known> partitions = new LinkedHashMap<>();
+  private Map<PartitionKey, Known> partitions = new LinkedHashMap<>();
 
   private final Holding heap;
   private long bytes;
@@ -55,9 +67,30 @@ final class FetchSession {
 
   private int id;
   private int nextEpoch;
+  private boolean byIds;
+  private boolean hurries;
 
-  FetchSession(Holding heap) {
+  private FetchSession(Holding heap) {
     this.heap = heap;
+  }
+
+  static FetchSession of(Connection connection) {
+    return connection.state(FetchSession.class, () -> new FetchSession(connection.holdState()));
+  }
+
+  /**
+   * Keeps the next fetch from waiting. A consumer that checks a position after a change of leader
+   * has already sent that fetch, without the partition.
+   */
+  void hurry() {
+    hurries = true;
+  }
+
+  /** How long this fetch may wait. Call it once for each. */
+  int waitMs(FetchRequestData request) {
+    int waitMs = hurries ? 0 : request.maxWaitMs();
+    hurries = false;
+    return waitMs;
   }
 
   /** 0 if there is no session. */
@@ -66,12 +99,12 @@ final class FetchSession {
   }
 
   /** The partitions to read; none if there is no session. */
-  List<Wanted> wanted() {
+  List<Listed> wanted() {
     return partitions.values().stream().map(Known::wanted).toList();
   }
 
   /** Begins, continues or ends the session, as the request says. After an error there is none. */
-  Errors update(FetchRequestData request, List<Wanted> listed) {
+  Errors update(FetchRequestData request, List<Listed> listed, boolean usesIds) {
     int epoch = request.sessionEpoch();
     if (epoch <= 0) {
       end();
@@ -82,7 +115,11 @@ final class FetchSession {
     } else if (epoch != nextEpoch) {
       end();
       return Errors.INVALID_FETCH_SESSION_EPOCH;
+    } else if (usesIds != byIds) {
+      end();
+      return Errors.FETCH_SESSION_TOPIC_ID_ERROR;
     }
+    byIds = usesIds;
     nextEpoch = epoch == Integer.MAX_VALUE ? 1 : epoch + 1;
     if (id != 0 && !add(listed)) {
       end();
@@ -95,14 +132,14 @@ final class FetchSession {
   }
 
   /** Returns whether there is room for them. */
-  private boolean add(List<Wanted> listed) {
-    for (Wanted one : listed) {
-      if (one.topic().length() > TopicName.CHARS_MAX) { // Each response would repeat it.
+  private boolean add(List<Listed> listed) {
+    for (Listed one : listed) {
+      if (one.key.topic.length() > TopicName.CHARS_MAX) { // Each response would repeat it.
         return false;
       }
-      Known before = partitions.get(key(one));
-      partitions.put(key(one), new Known(one, before == null ? null : before.sent));
-      bytes += before == null ? bytes(one.topic()) : 0;
+      Known before = partitions.get(one.key);
+      partitions.put(one.key, new Known(one, before == null ? null : before.sent));
+      bytes += before == null ? bytes(one.key.topic) : 0;
     }
     bytesMax = Math.max(bytesMax, bytes);
     return partitions.size() <= PARTITIONS_MAX && heap.tryResize(bytesMax);
@@ -110,7 +147,7 @@ final class FetchSession {
 
   private void forget(FetchRequestData.ForgottenTopic topic) {
     for (int partition : topic.partitions()) {
-      if (partitions.remove(new Key(topic.topic(), partition)) != null) {
+      if (partitions.remove(new PartitionKey(topic.topic(), topic.topicId(), partition)) != null) {
         bytes -= bytes(topic.topic());
       }
     }
@@ -120,25 +157,26 @@ final class FetchSession {
     return PARTITION_BYTES + 4L * topic.length();
   }
 
-  private static Key key(Wanted one) {
-    return new Key(one.topic(), one.partition());
-  }
-
   /**
    * Records what was read, and returns whether the response must list it. A partition with records
    * is read last from now on, so that it cannot fill every response.
+   *
+   * @param omitsWaiting whether to leave out a partition whose records got no room. Java's consumer
+   *     before 4.0 would not ask for it again until it has processed all earlier responses
    */
-  boolean report(Wanted one, Read read) {
-    Known before = partitions.get(key(one));
+  boolean report(Listed one, Read read, boolean omitsWaiting) {
+    Known before = partitions.get(one.key);
     if (before == null) {
       return true;
     }
     if (!read.records().isEmpty()) {
-      partitions.remove(key(one));
-    } else if (read.failure() == null && read.bounds().equals(before.sent)) {
+      partitions.remove(one.key);
+    } else if (read.failure() == null
+        && read.follower() == 0
+        && (read.bounds().equals(before.sent) || (omitsWaiting && read.behind()))) {
       return false;
     }
-    partitions.put(key(one), new Known(one, read.bounds()));
+    partitions.put(one.key, new Known(one, read.bounds()));
     return true;
   }
 

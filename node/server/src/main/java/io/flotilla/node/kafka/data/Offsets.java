@@ -16,6 +16,7 @@ import io.flotilla.kafka.wire.message.OffsetForLeaderEpochResponseData.EpochEndO
 import io.flotilla.kafka.wire.message.OffsetForLeaderEpochResponseData.OffsetForLeaderTopicResult;
 import io.flotilla.kafka.wire.protocol.ApiKeys;
 import io.flotilla.kafka.wire.protocol.Errors;
+import io.flotilla.node.broker.access.Admission;
 import io.flotilla.node.broker.read.RecordReadApi;
 import io.flotilla.node.broker.read.RecordReadApi.Answer;
 import io.flotilla.node.broker.read.RecordReadApi.Question;
@@ -23,6 +24,7 @@ import io.flotilla.node.kafka.call.Api;
 import io.flotilla.node.kafka.call.Call;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Isolation;
+import io.flotilla.node.model.LeaderEpochs;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.ListOffsetsRequest;
 import java.util.ArrayList;
@@ -30,13 +32,14 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 
 /** The APIs ListOffsets and OffsetForLeaderEpoch. Thread-safe. */
 public record Offsets(RecordReadApi reader) {
 
   public List<Api<?>> apis() {
     return List.of(
-        Api.of(ApiKeys.LIST_OFFSETS, 1, 7, ListOffsetsRequestData.class, this::list)
+        Api.of(ApiKeys.LIST_OFFSETS, 1, 11, ListOffsetsRequestData.class, this::list)
             .withErrors(Offsets::error),
         Api.of(
                 ApiKeys.OFFSET_FOR_LEADER_EPOCH,
@@ -52,11 +55,29 @@ public record Offsets(RecordReadApi reader) {
     List<Question> questions = new ArrayList<>();
     for (ListOffsetsTopic topic : request.topics()) {
       for (ListOffsetsPartition one : topic.partitions()) {
-        questions.add(new Question(topic.name(), one.partitionIndex(), one.timestamp()));
+        questions.add(
+            new Question(
+                topic.name(), one.partitionIndex(), time(one.timestamp(), call.version())));
       }
     }
-    return ask(questions, Fetch.isolation(request.isolationLevel()), call)
+    Isolation isolation = Fetch.isolation(request.isolationLevel());
+    return ask(
+            call,
+            (admission, forwards) -> reader.offsets(admission, questions, isolation, forwards))
         .thenApply(answers -> listed(request, questions, answers));
+  }
+
+  /** Each version has the special timestamps down to some value. Lower ones become invalid. */
+  private static long time(long timestamp, int version) {
+    long lowest =
+        switch (version) {
+          case 7 -> RecordReadApi.LARGEST_TIMESTAMP;
+          case 8 -> RecordReadApi.EARLIEST_LOCAL;
+          case 9, 10 -> RecordReadApi.LATEST_TIERED;
+          case 11 -> RecordReadApi.EARLIEST_NOT_TIERED;
+          default -> RecordReadApi.EARLIEST;
+        };
+    return timestamp < lowest ? Long.MIN_VALUE : timestamp;
   }
 
   private static ListOffsetsResponseData listed(
@@ -86,16 +107,22 @@ public record Offsets(RecordReadApi reader) {
     return response;
   }
 
-  /** Every epoch ends at the end of the log. The answer "undefined" would reset a consumer. */
+  /**
+   * An epoch that has lost nothing, or is not ours, has no end. The answer "undefined" would reset
+   * a consumer.
+   */
   private CompletableFuture<OffsetForLeaderEpochResponseData> epochEnds(
       OffsetForLeaderEpochRequestData request, Call call) {
     List<Question> questions = new ArrayList<>();
     for (OffsetForLeaderTopic topic : request.topics()) {
       for (OffsetForLeaderPartition one : topic.partitions()) {
-        questions.add(new Question(topic.topic(), one.partition(), RecordReadApi.LATEST));
+        int epoch = one.leaderEpoch();
+        long timeMs = LeaderEpochs.isOfBatch(epoch) ? LeaderEpochs.endUnixMs(epoch) : 0;
+        questions.add(new Question(topic.topic(), one.partition(), timeMs));
       }
     }
-    return ask(questions, Isolation.READ_UNCOMMITTED, call)
+    FetchSession.of(call.connection()).hurry();
+    return ask(call, (admission, forwards) -> reader.lostFrom(admission, questions, forwards))
         .thenApply(answers -> ends(request, answers));
   }
 
@@ -114,18 +141,21 @@ public record Offsets(RecordReadApi reader) {
                     .setPartition(one.partition())
                     .setErrorCode(code(answer))
                     .setLeaderEpoch(answer.failure() == null ? one.leaderEpoch() : -1)
-                    .setEndOffset(answer.offset()));
+                    .setEndOffset(
+                        answer.failure() == null && answer.offset() < 0
+                            ? Long.MAX_VALUE
+                            : answer.offset()));
       }
       response.topics().add(answered);
     }
     return response;
   }
 
-  private CompletableFuture<Iterator<Answer>> ask(
-      List<Question> questions, Isolation isolation, Call call) {
+  private static CompletableFuture<Iterator<Answer>> ask(
+      Call call, BiFunction<Admission, Boolean, CompletableFuture<List<Answer>>> entry) {
     boolean forwards = call.connection().listener().isSingle();
     return call.admit(ListOffsetsRequest.getDescriptor())
-        .thenCompose(admission -> reader.offsets(admission, questions, isolation, forwards))
+        .thenCompose(admission -> entry.apply(admission, forwards))
         .thenApplyAsync(List::iterator, call);
   }
 

@@ -6,6 +6,7 @@ import com.google.common.base.Strings;
 import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.flotilla.kafka.wire.Uuid;
 import io.flotilla.kafka.wire.message.ProduceRequestData;
 import io.flotilla.kafka.wire.message.ProduceRequestData.PartitionProduceData;
 import io.flotilla.kafka.wire.message.ProduceRequestData.TopicProduceData;
@@ -17,6 +18,7 @@ import io.flotilla.kafka.wire.protocol.ApiKeys;
 import io.flotilla.kafka.wire.protocol.ApiMessage;
 import io.flotilla.kafka.wire.protocol.Errors;
 import io.flotilla.kafka.wire.record.internal.MemoryRecords;
+import io.flotilla.node.broker.cluster.TopologyApi;
 import io.flotilla.node.broker.publish.RecordPublishApi;
 import io.flotilla.node.broker.publish.RecordPublishApi.Outcome;
 import io.flotilla.node.broker.publish.RecordPublishApi.Part;
@@ -26,6 +28,7 @@ import io.flotilla.node.broker.publish.RecordPublishApi.Session;
 import io.flotilla.node.kafka.call.Api;
 import io.flotilla.node.kafka.call.Call;
 import io.flotilla.node.kafka.call.KafkaErrors;
+import io.flotilla.node.kafka.call.TopicIds;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Retry;
@@ -43,10 +46,11 @@ import org.jspecify.annotations.Nullable;
  * The Produce API. A request begins as soon as the batches of the one before are proposed. With
  * {@code acks} 1 it waits for a majority, as with -1. Thread-safe.
  */
-public record Produce(RecordPublishApi publisher) {
+public record Produce(RecordPublishApi publisher, TopologyApi topology) {
 
   private static final int ZSTD_SINCE = 7;
   private static final int JOINS_TRANSACTION_SINCE = 12;
+  private static final int TOPIC_IDS_SINCE = 13;
 
   /** The errors with which Kafka reports the start of the log. */
   private static final Set<Errors> WITH_LOG_START =
@@ -61,12 +65,26 @@ public record Produce(RecordPublishApi publisher) {
    * librdkafka compress only then.
    */
   public Api<ProduceRequestData> api() {
-    return Api.of(ApiKeys.PRODUCE, 0, 12, ProduceRequestData.class, this::serve)
+    return Api.of(ApiKeys.PRODUCE, 0, 13, ProduceRequestData.class, this::serve)
         .withOrder(Api.Order.PIPELINED)
         .withErrors(Produce::error);
   }
 
   private CompletableFuture<? extends @Nullable ApiMessage> serve(
+      ProduceRequestData request, Call call) {
+    if (call.version() < TOPIC_IDS_SINCE) {
+      return publish(request, call);
+    }
+    return topology
+        .awaitTopics(request.topicData().stream().map(this::number).toList(), call)
+        .thenCompose(known -> publish(request, call));
+  }
+
+  private int number(TopicProduceData topic) {
+    return TopicIds.number(topology.clusterId(), topic.topicId());
+  }
+
+  private CompletableFuture<? extends @Nullable ApiMessage> publish(
       ProduceRequestData request, Call call) {
     if (Math.abs(request.acks()) > 1) {
       return CompletableFuture.completedFuture(
@@ -74,12 +92,16 @@ public record Produce(RecordPublishApi publisher) {
     }
     List<Part> parts = new ArrayList<>();
     for (TopicProduceData topic : request.topicData()) {
+      String topicName =
+          call.version() < TOPIC_IDS_SINCE
+              ? topic.name()
+              : Strings.nullToEmpty(topology.nameOf(number(topic)));
       for (PartitionProduceData one : topic.partitionData()) {
         ByteString records =
             one.records() instanceof MemoryRecords sent
                 ? UnsafeByteOperations.unsafeWrap(sent.buffer())
                 : ByteString.EMPTY;
-        parts.add(new Part(topic.name(), one.index(), records));
+        parts.add(new Part(topicName, one.index(), records));
       }
     }
     String name = Strings.nullToEmpty(request.transactionalId());
@@ -112,8 +134,7 @@ public record Produce(RecordPublishApi publisher) {
     }
   }
 
-  private static @Nullable ProduceResponseData response(
-      ProduceRequestData request, Published published) {
+  private @Nullable ProduceResponseData response(ProduceRequestData request, Published published) {
     if (request.acks() != 0) {
       Iterator<Outcome> outcomes = published.outcomes().iterator();
       return response(request, () -> response(outcomes.next()))
@@ -127,17 +148,31 @@ public record Produce(RecordPublishApi publisher) {
     return null;
   }
 
-  private static ProduceResponseData response(
+  private ProduceResponseData response(
       ProduceRequestData request, Supplier<PartitionProduceResponse> next) {
     ProduceResponseData response = new ProduceResponseData();
     for (TopicProduceData topic : request.topicData()) {
-      TopicProduceResponse answered = new TopicProduceResponse().setName(topic.name());
+      TopicProduceResponse answered =
+          new TopicProduceResponse().setName(topic.name()).setTopicId(topic.topicId());
       for (PartitionProduceData one : topic.partitionData()) {
         answered.partitionResponses().add(next.get().setIndex(one.index()));
+      }
+      if (!topic.topicId().equals(Uuid.ZERO_UUID)) {
+        answered.partitionResponses().forEach(one -> wordForId(one, topic));
       }
       response.responses().add(answered);
     }
     return response;
+  }
+
+  /** Ids can be guessed, so a refusal must not tell the topic's name. */
+  private void wordForId(PartitionProduceResponse response, TopicProduceData topic) {
+    if (response.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()) {
+      response.setErrorMessage(null);
+    } else if (response.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()
+        && topology.nameOf(number(topic)) == null) {
+      response.setErrorCode(Errors.UNKNOWN_TOPIC_ID.code()).setErrorMessage(null);
+    }
   }
 
   private static PartitionProduceResponse response(Outcome outcome) {

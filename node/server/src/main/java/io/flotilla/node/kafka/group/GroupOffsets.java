@@ -23,6 +23,8 @@ import io.flotilla.node.kafka.call.Call;
 import io.flotilla.node.kafka.call.KafkaErrors;
 import io.flotilla.node.kafka.transaction.TransactionSteps;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.LeaderEpochs;
+import io.flotilla.node.model.Time;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.state.v1.AddMode;
 import io.flotilla.proto.state.v1.OffsetState;
@@ -289,7 +291,10 @@ record GroupOffsets(KafkaGroupApi groups) {
     return new OffsetFetchResponsePartitions()
         .setPartitionIndex(one.partition())
         .setCommittedOffset(one.state() == null ? -1 : state.getOffset())
-        .setCommittedLeaderEpoch(state.hasKafka() ? state.getKafka().getLeaderEpoch() : -1)
+        .setCommittedLeaderEpoch(
+            state.hasKafka()
+                ? LeaderEpochs.plausible(state.getKafka().getLeaderEpoch(), Time.SYSTEM.unixMs())
+                : -1)
         .setMetadata(state.getKafka().getMetadata())
         .setErrorCode((error == Errors.UNKNOWN_TOPIC_OR_PARTITION ? Errors.NONE : error).code());
   }

@@ -107,6 +107,7 @@ class AtomicCallsTest {
         0,
         0,
         List.of(),
+        0,
         bare.producers(),
         bare.backup());
   }

@@ -115,6 +115,7 @@ final class Topics {
         0,
         0,
         List.of(),
+        0,
         ProducerImage.EMPTY,
         BackupState.getDefaultInstance());
   }

@@ -6,6 +6,7 @@ import io.flotilla.node.backup.save.GroupBackup;
 import io.flotilla.node.backup.save.GroupCollector;
 import io.flotilla.node.backup.save.LostSegments;
 import io.flotilla.node.backup.save.SaveContext;
+import io.flotilla.node.backup.save.UploadTime;
 import io.flotilla.node.backup.save.Uploads;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.model.FlotillaException;
@@ -34,7 +35,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiFunction;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -178,17 +178,16 @@ final class LedGroups {
   }
 
   CompletableFuture<List<GroupSaved>> saveEvents(RoundStep step) {
-    long end = node.time().nanos() + SEGMENTS_MAX.toNanos();
+    UploadTime time = new UploadTime(node.time(), SEGMENTS_MAX);
     return each(
             step,
             SAVING_MAX,
             rewrites::start, // The next round may follow as soon as the last group is done.
             (one, published) -> {
-              BooleanSupplier inTime = () -> node.time().nanos() - end < 0;
-              if (inTime.getAsBoolean()) {
+              if (time.isLeft()) {
                 one.turn.set(turns.incrementAndGet());
               }
-              return one.backup.saveEvents(step, inTime);
+              return one.backup.saveEvents(step, time::isLeft, time::exclude);
             })
         .whenComplete((results, fault) -> maintenance.forEach(Maintenance::start));
   }

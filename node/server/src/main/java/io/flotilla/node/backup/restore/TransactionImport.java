@@ -65,7 +65,10 @@ public record TransactionImport(RestoreTarget target, long point) {
     BitSet parts = new BitSet();
     for (PartitionCopy copy : copies) {
       byId.put(copy.source.toLong(), copy);
-      parts.or(copy.saved.abortedParts(copy.decided.getEndOffset()));
+      // Otherwise a log that stands still would have all its aborts read for each new offset.
+      if (!copy.decided.equals(copy.saved.log().getTransactions())) {
+        parts.or(copy.saved.abortedParts(copy.decided.getEndOffset()));
+      }
     }
     List<PartitionCommand> pages = new ArrayList<>();
     index.scan(

@@ -10,6 +10,7 @@ import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.backup.format.SegmentFile;
 import io.flotilla.node.backup.save.GroupBackup;
 import io.flotilla.node.backup.save.SaveLimits;
+import io.flotilla.node.backup.save.UploadTime;
 import io.flotilla.node.core.log.Machine;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.GroupSaved;
@@ -143,18 +144,37 @@ class OverloadedBackupTest {
       }
     }
     world.nowMs += Duration.ofDays(1).toMillis();
-    AtomicInteger objects = new AtomicInteger(world.objects.names().size());
-    world.meanwhile =
-        () -> {
-          int now = world.objects.names().size();
-          world.nowMs += 5_000L * (now - objects.getAndSet(now)); // Two uploads fit into a round.
-        };
+    fitTwoUploadsIntoARound();
 
     for (int rounds = 1; !round().getGroup().hasManifest(); rounds++) {
       assertThat(rounds).as("rounds without a manifest").isLessThan(10);
 
       newest = last;
     }
+  }
+
+  @Test
+  void manyOffsetsOfAPartitionWithTransactionsLeaveTimeForItsSegments() {
+    SavedTransactionsTest.run(cluster, 1, true);
+    SavedTransactionsTest.commitLargeOffset(cluster, "first");
+    round();
+    append(0, 20);
+    fitTwoUploadsIntoARound();
+
+    int rounds = 0;
+    do {
+      assertThat(++rounds).as("rounds with a backlog").isLessThan(10);
+      SavedTransactionsTest.commitLargeOffset(cluster, "g" + rounds);
+    } while (!round().getMessage().isEmpty());
+  }
+
+  private void fitTwoUploadsIntoARound() {
+    AtomicInteger objects = new AtomicInteger(world.objects.names().size());
+    world.meanwhile =
+        () -> {
+          int now = world.objects.names().size();
+          world.nowMs += 5_000L * (now - objects.getAndSet(now));
+        };
   }
 
   @Test
@@ -235,9 +255,9 @@ class OverloadedBackupTest {
             .setCheck(true)
             .addAllCheckedTopicIds(List.of(awaitedTopicIds))
             .build();
-    long endMs = world.nowMs + 10_000;
+    UploadTime time = new UploadTime(world, Duration.ofSeconds(10));
     backup.noteOffsets(step, newest);
-    GroupSaved saved = backup.saveEvents(step, () -> world.nowMs < endMs);
+    GroupSaved saved = backup.saveEvents(step, time::isLeft, time::exclude);
     newest = saved.getGroup();
     return saved;
   }

@@ -75,10 +75,22 @@ class SavedTransactionsTest {
                 EndTransaction.newBuilder().setTransaction(permit(producer)).setCommit(commit)));
   }
 
+  static void commitLargeOffset(SimCluster in, String group) {
+    PartitionCommand.Builder command = PartitionCommand.newBuilder();
+    command
+        .getCommittedOffsetBuilder()
+        .setGroup(group)
+        .setGeneration(1)
+        .getCommitBuilder()
+        .getKafkaBuilder()
+        .setMetadata("x".repeat(4_000));
+    apply(in, command);
+  }
+
   private static List<Long> visibleProducers(SimCluster in) {
     LogReader log = in.reader(in.partitions().get(0));
     long stable = LogBounds.of(log.state()).stable();
-    return log.withoutAborted(0, Comparison.batches(log)).stream()
+    return log.withoutAborted(log.state().getLogStartOffset(), Comparison.batches(log)).stream()
         .filter(batch -> batch.getBaseOffset() < stable)
         .map(StoredBatch::getProducerId)
         .toList();
@@ -122,18 +134,25 @@ class SavedTransactionsTest {
   }
 
   @Test
+  void aStandbyDoesNotReadTheAbortsAgainIfOnlyOffsetsHaveChanged() {
+    Target standby = Target.following(world, pointWithCommits1And4());
+    catchUp(standby);
+    List<String> withAborts =
+        world.objects.names().stream().filter(name -> name.matches(".*/[mi]-.*")).toList();
+    commitLargeOffset(cluster, "readers");
+    round();
+    world.objects.delete(withAborts); // So that a read fails.
+
+    catchUp(standby);
+
+    assertThat(visibleProducers(standby.promotedCopy())).containsExactly(1L, 4L);
+  }
+
+  @Test
   void offsetsThatTakeSeveralCommandsAreAllApplied() {
     run(cluster, 1, true);
     for (int i = 0; i < 60; i++) {
-      PartitionCommand.Builder command = PartitionCommand.newBuilder();
-      command
-          .getCommittedOffsetBuilder()
-          .setGroup("g" + i)
-          .setGeneration(1)
-          .getCommitBuilder()
-          .getKafkaBuilder()
-          .setMetadata("x".repeat(4_000));
-      apply(cluster, command);
+      commitLargeOffset(cluster, "g" + i);
     }
     SimCluster restored = Target.restored(world, round());
     PartitionId copy = restored.partitions().get(0);
@@ -150,6 +169,24 @@ class SavedTransactionsTest {
     assertThatThrownBy(() -> Target.restored(world, torn))
         .hasMessageContaining("topic orders may have a part of a transaction");
     assertThat(round().whole()).isTrue();
+  }
+
+  @Test
+  void aStandbyShowsNoEventWhoseAbortWasTrimmedAfterThePause() {
+    write(cluster, 1);
+    Target standby = Target.following(world, round());
+    catchUp(standby);
+    end(cluster, 1, false);
+    run(cluster, 2, true);
+    source.betweenSnapshots =
+        () -> world.meanwhile = () -> apply(cluster, Machine.trimOf(id, 1).toBuilder());
+    assertThat(round().whole()).isFalse();
+    catchUp(standby);
+    assertThat(visibleProducers(standby.promotedCopy())).isEmpty();
+
+    round();
+    catchUp(standby);
+    assertThat(visibleProducers(standby.cluster)).containsExactly(2L);
   }
 
   @Test

@@ -44,6 +44,15 @@ public interface Access {
   /** Revokes a token immediately. Fails if the user has no token with this id. */
   void deleteToken(String user, String tokenId);
 
+  /** Sets a user's password for Kafka clients. Connections with its former password end. */
+  void setPassword(String user, String password);
+
+  /** Sets a password by its keys, for one mechanism. Creates the user if it does not exist. */
+  void importPassword(String user, PasswordKeys keys);
+
+  /** Deletes a user's password, for all mechanisms. */
+  void deletePassword(String user);
+
   /** Locks or unlocks a user. The streams of a locked user end within five seconds. */
   void lockUser(String user, boolean locked);
 

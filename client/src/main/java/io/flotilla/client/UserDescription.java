@@ -13,6 +13,7 @@ import java.util.List;
  * @param rules the rules set directly on this user or role
  * @param quota the quota set directly on this user or role
  * @param created when it was created
+ * @param passwords the SCRAM mechanisms for which the user has a password
  */
 public record UserDescription(
     String name,
@@ -21,12 +22,26 @@ public record UserDescription(
     List<Token> tokens,
     List<AccessRule> rules,
     Quota quota,
-    Instant created) {
+    Instant created,
+    List<String> passwords) {
 
   public UserDescription {
     roles = List.copyOf(roles);
     tokens = List.copyOf(tokens);
+    passwords = List.copyOf(passwords);
     rules = List.copyOf(rules);
+  }
+
+  /** A user without a password. */
+  public UserDescription(
+      String name,
+      List<String> roles,
+      boolean locked,
+      List<Token> tokens,
+      List<AccessRule> rules,
+      Quota quota,
+      Instant created) {
+    this(name, roles, locked, tokens, rules, quota, created, List.of());
   }
 
   /**

@@ -63,6 +63,7 @@ record TestSecurity(ClusterFile cluster, Path folder) {
         d.key(),
         d.ca(),
         d.userCa(),
+        d.userSubjects(),
         d.metricsTokenFile(),
         d.kubernetesAccounts(),
         d.kubernetesUrl(),

@@ -69,7 +69,7 @@ class KafkaAclsTest {
   void aRightIsGrantedListedUsedAndRevoked() throws Exception {
     AclBinding create = allow("ann", AclOperation.CREATE, "ann-");
     AclBinding read = allow("ann", AclOperation.READ, "ann-");
-    AclBinding stranger = allow("nobody", AclOperation.READ, "ann-");
+    AclBinding stranger = allow("CN=ann", AclOperation.READ, "ann-");
     var ofTopic =
         new AclBindingFilter(
             new ResourcePatternFilter(ResourceType.TOPIC, "ann-1", PatternType.MATCH),
@@ -78,7 +78,7 @@ class KafkaAclsTest {
         AuditLines log = new AuditLines()) {
       var granted = root.createAcls(List.of(create, stranger, read)).values();
       assertThat(outcome(granted.get(stranger)))
-          .isEqualTo("INVALID_REQUEST: there is no user \"nobody\"");
+          .startsWith("INVALID_REQUEST: set security.user-subjects");
       assertThat(root.describeAcls(ofTopic).values().get()).containsExactlyInAnyOrder(create, read);
 
       var created = ann.createTopics(List.of(topic("ann-1"), topic("bob-1"))).values();

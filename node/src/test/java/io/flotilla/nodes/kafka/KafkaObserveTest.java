@@ -79,7 +79,7 @@ class KafkaObserveTest {
 
     assertThat(cluster.nodes.flotilla("security", "status", "-o", "json"))
         .contains(
-            "does not use TLS", "has not logged in", "not a Flotilla token", "acl allow billing");
+            "does not use TLS", "has not logged in", "token is wrong", "acl allow billing");
   }
 
   @Test

@@ -1,16 +1,20 @@
 package io.flotilla.client.internal.admin;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.client.Access;
 import io.flotilla.client.AccessCheck;
 import io.flotilla.client.AccessRule;
 import io.flotilla.client.Identity;
 import io.flotilla.client.JoinToken;
 import io.flotilla.client.JoinTokenList;
+import io.flotilla.client.PasswordKeys;
 import io.flotilla.client.Quota;
 import io.flotilla.client.SecurityDescription;
 import io.flotilla.client.UserDescription;
+import io.flotilla.client.internal.connection.CallError;
 import io.flotilla.client.internal.connection.UnaryCalls;
 import io.flotilla.client.internal.connection.UnaryCalls.Repeat;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.v1.AccessServiceGrpc;
@@ -28,12 +32,15 @@ import io.flotilla.proto.v1.ListJoinTokensRequest;
 import io.flotilla.proto.v1.ListUsersRequest;
 import io.flotilla.proto.v1.ListUsersResponse;
 import io.flotilla.proto.v1.NodeProtection;
+import io.flotilla.proto.v1.ScramCredential;
 import io.flotilla.proto.v1.User;
 import io.flotilla.proto.v1.WhoAmIRequest;
 import io.flotilla.proto.v1.WhoAmIResponse;
+import io.grpc.Status;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -115,6 +122,49 @@ public record AccessCalls(UnaryCalls unary, Duration timeout) implements Access 
   @Override
   public void deleteToken(String user, String tokenId) {
     alter(AlterUserRequest.newBuilder().setName(user).addDeleteTokens(tokenId));
+  }
+
+  @Override
+  public void setPassword(String user, String password) {
+    if (password.isEmpty()) {
+      throw new IllegalArgumentException("the password is empty");
+    }
+    storePassword(AlterUserRequest.newBuilder().setName(user).setPassword(password).build());
+  }
+
+  @Override
+  public void importPassword(String user, PasswordKeys keys) {
+    var request = AlterUserRequest.newBuilder().setName(user).setCreateIfMissing(true);
+    request
+        .addSetPasswordsBuilder()
+        .setMechanism(keys.mechanism())
+        .setIterations(keys.iterations())
+        .setSalt(decoded(keys.salt()))
+        .setStoredKey(decoded(keys.storedKey()))
+        .setServerKey(decoded(keys.serverKey()));
+    storePassword(request.build());
+  }
+
+  private void storePassword(AlterUserRequest request) {
+    if (!call(s -> s.alterUser(request), Repeat.IDEMPOTENT).getPasswordSet()) {
+      throw CallError.byClient(
+          ErrorReason.ERROR_REASON_FEATURE_LEVEL,
+          Status.Code.FAILED_PRECONDITION,
+          "passwords need feature level 3, and this node is older");
+    }
+  }
+
+  private static ByteString decoded(String base64) {
+    return ByteString.copyFrom(Base64.getDecoder().decode(base64));
+  }
+
+  @Override
+  public void deletePassword(String user) {
+    alter(
+        AlterUserRequest.newBuilder()
+            .setName(user)
+            .addDeletePasswords("SCRAM-SHA-256")
+            .addDeletePasswords("SCRAM-SHA-512"));
   }
 
   @Override
@@ -235,7 +285,8 @@ public record AccessCalls(UnaryCalls unary, Duration timeout) implements Access 
             limit(user.getQuota().getReadRate()),
             limit(user.getQuota().getRequestRate()),
             limit(user.getQuota().getStreams())),
-        Instant.ofEpochMilli(user.getCreatedUnixMs()));
+        Instant.ofEpochMilli(user.getCreatedUnixMs()),
+        user.getPasswordsList().stream().map(ScramCredential::getMechanism).toList());
   }
 
   private static @Nullable Long limit(long stored) {

@@ -161,6 +161,7 @@ public final class ConfigLoader {
         s.text("kafka.external-advertised", ""),
         s.integer("kafka.single-port", 0),
         s.text("kafka.single-advertised", ""),
+        s.list("kafka.sasl-plaintext"),
         s.duration("kafka.transaction-timeout-max", KafkaConfig.TRANSACTION_TIMEOUT_MAX));
   }
 
@@ -310,6 +311,7 @@ public final class ConfigLoader {
         s.text("security.key", ""),
         s.text("security.ca", ""),
         s.text("security.user-ca", ""),
+        s.flag("security.user-subjects", false),
         s.text("security.metrics-token-file", ""),
         s.text("security.kubernetes-accounts", ""),
         s.text("security.kubernetes-url", "https://kubernetes.default.svc"),

@@ -31,6 +31,9 @@ import java.util.regex.Pattern;
  *     requests to the others; 0 = none. Default 0. Set it for a port-forward or a tunnel.
  * @param singleAdvertised Where clients reach {@code kafka.single-port}, as {@code host:port}.
  *     Default: {@code localhost}, with that port. Set it if the tunnel has another address.
+ * @param saslPlaintext The ports on which clients may log in without TLS, separated by commas:
+ *     {@code main}, {@code external}, {@code single}. Default: none. Set it for clients with {@code
+ *     SASL_PLAINTEXT}, on a network that you trust.
  * @param transactionTimeoutMax The longest {@code transaction.timeout.ms} that a producer may ask
  *     for. Default 60m. Lower it to limit how long a producer that has failed can hold back the
  *     readers of its partitions.
@@ -43,6 +46,7 @@ public record KafkaConfig(
     String externalAdvertised,
     int singlePort,
     String singleAdvertised,
+    List<String> saslPlaintext,
     Duration transactionTimeoutMax) {
   /** What Flink asks for by default. */
   static final Duration TRANSACTION_TIMEOUT_MAX = Duration.ofHours(1);
@@ -77,7 +81,7 @@ public record KafkaConfig(
 
   /** Only the main port, at its default address. */
   public static KafkaConfig at(String host, int port) {
-    return new KafkaConfig(host, port, "", 0, "", 0, "", TRANSACTION_TIMEOUT_MAX);
+    return new KafkaConfig(host, port, "", 0, "", 0, "", List.of(), TRANSACTION_TIMEOUT_MAX);
   }
 
   private List<Keys> keys() {
@@ -140,6 +144,9 @@ public record KafkaConfig(
       } catch (IllegalArgumentException e) {
         faults.add(String.valueOf(e.getMessage()));
       }
+    }
+    if (!keys().stream().map(Keys::name).toList().containsAll(saslPlaintext)) {
+      faults.add("kafka.sasl-plaintext must list some of main, external and single");
     }
     if (transactionTimeoutMax.compareTo(Duration.ofSeconds(1)) < 0
         || transactionTimeoutMax.compareTo(Duration.ofDays(7)) > 0) {

@@ -33,6 +33,8 @@ import java.util.TreeMap;
  * @param userCa PEM file with CAs that sign certificates of users. The user name is {@code cert:}
  *     followed by the certificate's URI name, or else its common name. Default: none. Set it to let
  *     programs log in with client certificates.
+ * @param userSubjects Whether a certificate's whole subject names its user, as in Kafka: {@code
+ *     cert:CN=app,O=shop}. Default false. Set it on all nodes to keep Kafka's ACLs for such names.
  * @param metricsTokenFile File with the token for {@code /metrics}, 16 characters at least.
  *     Default: the token that {@code flotilla certs metrics-token} derives from the cluster file.
  *     Set it with {@code security.certificate}, or metrics cannot be read.
@@ -55,6 +57,7 @@ public record SecurityConfig(
     String key,
     String ca,
     String userCa,
+    boolean userSubjects,
     String metricsTokenFile,
     String kubernetesAccounts,
     String kubernetesUrl,

@@ -4,6 +4,9 @@ import com.google.common.base.Suppliers;
 import io.flotilla.node.broker.Broker;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.kafka.acl.Acls;
+import io.flotilla.node.kafka.acl.ClientQuotas;
+import io.flotilla.node.kafka.acl.ScramCredentials;
+import io.flotilla.node.kafka.acl.Users;
 import io.flotilla.node.kafka.admin.AdminApis;
 import io.flotilla.node.kafka.call.Api;
 import io.flotilla.node.kafka.call.Apis;
@@ -43,7 +46,7 @@ public final class KafkaServer {
 
   /** All APIs except ApiVersions, which lists them. */
   private static List<Api<?>> apis(NodeConfig config, Broker broker) {
-    List<Api<?>> all = new ArrayList<>(new Sasl(broker.connectionLogins()).apis());
+    List<Api<?>> all = new ArrayList<>(new Sasl(broker.connectionLogins(), config.kafka()).apis());
     all.add(new Metadata(broker.topology()).api());
     all.add(new Produce(broker.recordPublish(), broker.topology()).api());
     all.add(
@@ -58,7 +61,10 @@ public final class KafkaServer {
     all.addAll(new Offsets(broker.recordRead()).apis());
     all.addAll(new DescribeCalls(new Metadata(broker.topology())).apis());
     all.addAll(AdminApis.of(config, broker));
-    all.addAll(new Acls(broker).apis());
+    Users users = new Users(broker, config.security().userSubjects());
+    all.addAll(new Acls(users).apis());
+    all.addAll(new ScramCredentials(users).apis());
+    all.addAll(new ClientQuotas(users).apis());
     all.addAll(GroupApis.all(broker));
     return all;
   }

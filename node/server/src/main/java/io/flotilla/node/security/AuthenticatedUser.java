@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param name the user's name; for an external identity it begins with {@code oidc:}, {@code k8s:}
  *     or {@code cert:}
  * @param roles the roles from the credential, in addition to those that the cluster has granted
- * @param tokenId the id of the token if the cluster issued it; otherwise empty
+ * @param tokenId the id of the token or password if the cluster stores it; otherwise empty
  * @param until when the credential expires; null if it does not
  */
 public record AuthenticatedUser(

@@ -43,11 +43,16 @@ public final class NodeSecurity implements AutoCloseable {
   private static final int METRICS_TOKEN_CHARS_MIN = 16;
   private static final String OPEN =
       "security.mode is observe: permissions are not enforced, so any client can do everything";
+  private static final String UNENCRYPTED =
+      "kafka.sasl-plaintext is set: the network can read and change the logins and events of"
+          + " Kafka clients without TLS. Move them to SASL_SSL";
 
   /** Warn in the last tenth of a certificate's lifetime. Normal renewal happens earlier. */
   private static final int LAST_PART = 10;
 
   private final Mode mode;
+  private final boolean saslPlaintext;
+  private final boolean userSubjects;
   private final String clusterFile;
   private final @Nullable NodeTls tls;
   private final @Nullable WatchedFiles<Authorities> userCa;
@@ -62,15 +67,18 @@ public final class NodeSecurity implements AutoCloseable {
    * @throws ConfigException when a file cannot be used
    */
   public NodeSecurity(NodeConfig node) {
-    this(node.security(), names(node));
+    this(node.security(), names(node), node.kafka().saslPlaintext());
   }
 
   /** The settings of a node whose mode is none. */
   public static NodeSecurity none() {
-    return new NodeSecurity(SecurityConfig.defaults(), Set::of);
+    return new NodeSecurity(SecurityConfig.defaults(), Set::of, List.of());
   }
 
-  private NodeSecurity(SecurityConfig config, Supplier<Set<String>> names) {
+  private NodeSecurity(
+      SecurityConfig config, Supplier<Set<String>> names, List<String> plaintextPorts) {
+    saslPlaintext = config.secured() && !plaintextPorts.isEmpty();
+    userSubjects = config.userSubjects();
     mode = config.mode();
     rulesAgeMax = config.rulesAgeMax();
     clusterFile = config.clusterFile();
@@ -144,6 +152,11 @@ public final class NodeSecurity implements AutoCloseable {
     return userCa;
   }
 
+  /** The setting {@code security.user-subjects}. */
+  boolean userSubjects() {
+    return userSubjects;
+  }
+
   public IdentityProviders providers() {
     return providers;
   }
@@ -196,9 +209,14 @@ public final class NodeSecurity implements AutoCloseable {
     return faults;
   }
 
-  /** The {@link #faults}, and a warning if the node does not enforce security yet. */
+  /** The {@link #faults}, and warnings of settings that weaken security. */
   public List<String> warnings() {
-    return Stream.concat(Stream.ofNullable(observes() ? OPEN : null), faults().stream()).toList();
+    return Stream.concat(
+            Stream.concat(
+                Stream.ofNullable(observes() ? OPEN : null),
+                Stream.ofNullable(saslPlaintext ? UNENCRYPTED : null)),
+            faults().stream())
+        .toList();
   }
 
   private String ending(X509Certificate certificate, String remedy) {

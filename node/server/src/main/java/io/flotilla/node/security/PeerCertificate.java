@@ -42,9 +42,10 @@ public record PeerCertificate(boolean node, @Nullable AuthenticatedUser user) {
     if (users == null || !users.get().signed(chain)) {
       return NONE;
     }
+    String name =
+        security.userSubjects() ? chain[0].getSubjectX500Principal().getName() : name(chain[0]);
     Instant until = chain[0].getNotAfter().toInstant();
-    return new PeerCertificate(
-        false, new AuthenticatedUser("cert:" + name(chain[0]), List.of(), "", until));
+    return new PeerCertificate(false, new AuthenticatedUser("cert:" + name, List.of(), "", until));
   }
 
   private static X509Certificate[] chain(@Nullable SSLSession session) {

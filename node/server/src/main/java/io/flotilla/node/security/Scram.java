@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.AccessToken;
 import io.flotilla.proto.state.v1.ScramKeys;
+import java.math.BigInteger;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Arrays;
@@ -17,8 +19,17 @@ public enum Scram {
   SHA_256(256),
   SHA_512(512);
 
-  /** The least that clients accept. More would not help, since the passwords are random. */
+  /** The least that clients accept, and Kafka's default. */
   public static final int ITERATIONS = 4096;
+
+  /** Kafka's limit. */
+  public static final int ITERATIONS_MAX = 16_384;
+
+  private static final int SALT_BYTES_MAX = 256;
+  private static final int SALT_BITS = 130;
+
+  /** What a client needs to derive the keys from its password. */
+  public record Challenge(ByteString salt, int iterations) {}
 
   private final int bits;
 
@@ -26,27 +37,72 @@ public enum Scram {
     this.bits = bits;
   }
 
-  /**
-   * The salt for all tokens of a user. Every name has one, so it does not tell whether the user
-   * exists. It may be predictable, because no two tokens are equal and none can be guessed.
-   */
-  public static byte[] salt(String user) {
-    return Hashing.sha256().hashString("flotilla-salt." + user, UTF_8).asBytes();
+  /** The name in SASL. */
+  public String mechanism() {
+    return "SCRAM-SHA-" + bits;
+  }
+
+  /** Throws INVALID_ARGUMENT for an unknown mechanism. */
+  public static Scram named(String mechanism) {
+    return Arrays.stream(values())
+        .filter(one -> one.mechanism().equals(mechanism))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                FlotillaException.invalid("the mechanism must be SCRAM-SHA-256 or SCRAM-SHA-512"));
+  }
+
+  /** A stable salt for any name. Without the key, it looks like one that Kafka's tools chose. */
+  public Challenge invented(ByteString saltKey, String user) {
+    byte[] random = SHA_256.hmac(hash(saltKey.toByteArray()), user);
+    BigInteger salt = new BigInteger(1, random).shiftRight(SHA_256.bits - SALT_BITS);
+    return new Challenge(ByteString.copyFromUtf8(salt.toString(Character.MAX_RADIX)), ITERATIONS);
   }
 
   /** Derives the keys that the cluster stores. Takes some milliseconds. */
-  public ScramKeys keys(String user, String token) {
+  public ScramKeys keys(Challenge challenge, String password) {
+    var input =
+        new PBEKeySpec(
+            password.toCharArray(), challenge.salt.toByteArray(), challenge.iterations, bits);
     try {
-      byte[] salted =
-          SecretKeyFactory.getInstance("PBKDF2WithHmacSHA" + bits)
-              .generateSecret(new PBEKeySpec(token.toCharArray(), salt(user), ITERATIONS, bits))
-              .getEncoded();
-      return ScramKeys.newBuilder()
-          .setStoredKey(ByteString.copyFrom(hash(hmac(salted, "Client Key"))))
-          .setServerKey(ByteString.copyFrom(hmac(salted, "Server Key")))
-          .build();
+      var pbkdf2 = SecretKeyFactory.getInstance("PBKDF2WithHmacSHA" + bits);
+      return keys(challenge, pbkdf2.generateSecret(input).getEncoded());
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this Java runtime has no PBKDF2", e);
+    }
+  }
+
+  /** The same, from the SaltedPassword. */
+  public ScramKeys keys(Challenge challenge, byte[] salted) {
+    requireHashLength("the salted password", salted.length);
+    return checked(
+        challenge,
+        ByteString.copyFrom(hash(hmac(salted, "Client Key"))),
+        ByteString.copyFrom(hmac(salted, "Server Key")));
+  }
+
+  /** Keys that were derived elsewhere. Throws INVALID_ARGUMENT if they cannot be used. */
+  public ScramKeys checked(Challenge challenge, ByteString storedKey, ByteString serverKey) {
+    if (challenge.iterations < ITERATIONS || challenge.iterations > ITERATIONS_MAX) {
+      throw FlotillaException.invalid(
+          "the iterations must be " + ITERATIONS + " to " + ITERATIONS_MAX);
+    }
+    if (challenge.salt.isEmpty() || challenge.salt.size() > SALT_BYTES_MAX) {
+      throw FlotillaException.invalid("the salt must have 1 to " + SALT_BYTES_MAX + " bytes");
+    }
+    requireHashLength("the stored key", storedKey.size());
+    requireHashLength("the server key", serverKey.size());
+    return ScramKeys.newBuilder()
+        .setSalt(challenge.salt)
+        .setIterations(challenge.iterations)
+        .setStoredKey(storedKey)
+        .setServerKey(serverKey)
+        .build();
+  }
+
+  private void requireHashLength(String what, int bytes) {
+    if (bytes != bits / Byte.SIZE) {
+      throw FlotillaException.invalid(what + " must have " + bits / Byte.SIZE + " bytes");
     }
   }
 

@@ -25,6 +25,14 @@ public final class AccessCommands {
             "token",
             "Creates another token for a user, or deletes one.",
             () -> new UserTokenCommand())
+        .with(
+            "password",
+            "Sets or deletes a user's password for Kafka clients.",
+            () -> new UserPasswordCommand())
+        .with(
+            "import",
+            "Creates users with the SCRAM passwords that they have in Kafka.",
+            () -> new UserImportCommand())
         .with("lock", "Locks or unlocks a user.", () -> new UserLockCommand())
         .with("delete", "Deletes a user with its tokens and rules.", () -> new UserDeleteCommand());
   }

@@ -30,7 +30,7 @@ final class UserCreateCommand extends ClusterAction<UserCreateCommand.Output> {
   /** A new user. */
   record Output(String name, String token) {}
 
-  @Parameters(paramLabel = "NAME", description = "Letters, digits, '.', '_' and '-'.")
+  @Parameters(paramLabel = "NAME", description = "Letters, digits, and any of . _ - @ + /.")
   String name = "";
 
   @Option(

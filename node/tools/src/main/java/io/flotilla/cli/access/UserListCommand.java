@@ -10,6 +10,8 @@ import io.flotilla.client.Quota;
 import io.flotilla.client.UserDescription;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** {@code flotilla user list}. */
 @Examples(
@@ -25,7 +27,8 @@ final class UserListCommand extends WatchableAction<List<UserListCommand.Row>> {
       List<String> tokens,
       int rules,
       Instant created,
-      QuotaRow quota) {}
+      QuotaRow quota,
+      boolean password) {}
 
   @Override
   protected String intent() {
@@ -46,14 +49,21 @@ final class UserListCommand extends WatchableAction<List<UserListCommand.Row>> {
                         user.tokens().stream().map(UserDescription.Token::id).toList(),
                         user.rules().size(),
                         user.created(),
-                        QuotaRow.of(user.quota())))
+                        QuotaRow.of(user.quota()),
+                        !user.passwords().isEmpty()))
             .toList();
     Table<Row> table =
         new Table<Row>()
             .text("USER", Row::name)
             .text("ROLES", row -> String.join(", ", row.roles()))
             .number("RULES", Row::rules)
-            .text("TOKENS", row -> String.join(", ", row.tokens()))
+            .text(
+                "TOKENS",
+                row ->
+                    Stream.concat(
+                            row.tokens().stream(),
+                            Stream.ofNullable(row.password() ? "a password" : null))
+                        .collect(Collectors.joining(", ")))
             .text("LOCKED", row -> row.locked() ? "yes" : "no")
             .text("QUOTA", row -> String.join(", ", row.quota().words()))
             .wideText("CREATED", row -> Text.time(row.created(), utc()));

@@ -14,7 +14,12 @@ enum Verb {
   ALTER(Operation.OPERATION_ALTER),
   DESCRIBE(Operation.OPERATION_DESCRIBE),
   CONFIGURE(Operation.OPERATION_CONFIGURE),
-  ALL(Operation.OPERATION_ALL);
+  ALL(Operation.OPERATION_ALL),
+  // The rules that Kafka's tools have added can be removed here, too.
+  DESCRIBE_CONFIGS(Operation.OPERATION_DESCRIBE_CONFIGS),
+  ALTER_CONFIGS(Operation.OPERATION_ALTER_CONFIGS),
+  CLUSTER_ACTION(Operation.OPERATION_CLUSTER_ACTION),
+  IDEMPOTENT_WRITE(Operation.OPERATION_IDEMPOTENT_WRITE);
 
   static final String LIST =
       "publish, subscribe, create, delete, alter, describe, configure or all; read and write"

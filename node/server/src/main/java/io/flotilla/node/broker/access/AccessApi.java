@@ -14,7 +14,6 @@ import io.flotilla.node.model.Time;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.security.AuthenticatedUser;
 import io.flotilla.proto.state.v1.AccessState;
-import io.flotilla.proto.state.v1.AccessToken;
 import io.flotilla.proto.state.v1.AlterAccess;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -30,6 +29,7 @@ import io.flotilla.proto.v1.DescribeSecurityRequest;
 import io.flotilla.proto.v1.DescribeSecurityResponse;
 import io.flotilla.proto.v1.ListUsersRequest;
 import io.flotilla.proto.v1.ListUsersResponse;
+import io.flotilla.proto.v1.ScramCredential;
 import io.flotilla.proto.v1.User;
 import io.flotilla.proto.v1.UserToken;
 import io.flotilla.proto.v1.WhoAmIRequest;
@@ -84,15 +84,23 @@ public final class AccessApi {
             .setWho(request.getName())
             .setCreate(true)
             .addAllAddRoles(request.getRolesList())
-            .addAllAddRules(request.getRulesList())
-            .addAddTokens(stored(request.getName(), token));
+            .addAllAddRules(request.getRulesList());
+    addToken(change, passwords(request.getName()), token);
     return run(change, context, CreateUserResponse.newBuilder().setToken(token).build());
   }
 
-  private AccessToken stored(String user, String token) {
-    return router.image().featureLevel() >= MetadataLimits.KAFKA_LEVEL
-        ? UserTokens.storedWithScram(user, token, time.unixMs())
-        : UserTokens.stored(token, time.unixMs());
+  private Passwords passwords(String user) {
+    return Passwords.of(router.image().access(), user).withSaltKey(random);
+  }
+
+  private void addToken(AlterAccess.Builder change, Passwords user, String token) {
+    if (router.image().featureLevel() >= MetadataLimits.KAFKA_LEVEL) {
+      change
+          .setSaltKey(user.saltKey())
+          .addAddTokens(UserTokens.storedWithScram(user, token, time.unixMs()));
+    } else {
+      change.addAddTokens(UserTokens.stored(token, time.unixMs()));
+    }
   }
 
   public CompletableFuture<AlterUserResponse> alterUser(Admission call, AlterUserRequest request) {
@@ -119,14 +127,18 @@ public final class AccessApi {
             .addAllAddRoles(request.getAddRolesList())
             .addAllRemoveRoles(request.getRemoveRolesList())
             .setQuota(request.getQuota())
+            .setCreateIfMissing(request.getCreateIfMissing())
             .addAllRemoveTokens(request.getDeleteTokensList());
-    AlterUserResponse.Builder response = AlterUserResponse.newBuilder();
+    Passwords passwords = passwords(request.getName());
+    passwords.change(request, change);
+    AlterUserResponse.Builder response =
+        AlterUserResponse.newBuilder().setPasswordSet(change.getSetPasswordsCount() > 0);
     if (request.hasLocked()) {
       change.setLocked(request.getLocked());
     }
     if (request.getCreateToken()) {
       response.setToken(UserTokens.create(random));
-      change.addAddTokens(stored(request.getName(), response.getToken()));
+      addToken(change, passwords, response.getToken());
     }
     return request.getDeleteTokensCount() == 0
         ? run(change, context, response.build())
@@ -258,6 +270,13 @@ public final class AccessApi {
                     UserToken.newBuilder()
                         .setId(token.getId())
                         .setCreatedUnixMs(token.getCreatedUnixMs())));
+    row.getPasswordsList()
+        .forEach(
+            one ->
+                user.addPasswords(
+                    ScramCredential.newBuilder()
+                        .setMechanism(one.getMechanism())
+                        .setIterations(one.getKeys().getIterations())));
     return user.build();
   }
 

@@ -7,6 +7,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
+import io.flotilla.proto.v1.AlterUserRequest;
 import io.flotilla.proto.v1.CreateTopicsRequest;
 import io.flotilla.proto.v1.CreateTopicsResponse;
 import io.flotilla.proto.v1.DeleteTopicsRequest;
@@ -127,6 +128,9 @@ final class AuditedChange {
   }
 
   private static List<? extends Message> parts(Message request) {
+    if (request instanceof AlterUserRequest change) {
+      return List.of(Passwords.withoutSecrets(change));
+    }
     if (request instanceof CreateTopicsRequest batch) {
       return batch.getTopicsList();
     }

@@ -162,9 +162,17 @@ public final class Authentication {
       return Caller.administrator(proof.name(), proof.until());
     }
     if (!rules.current().isValid(proof.name(), proof.tokenId())) {
-      throw AuthenticatedUser.rejection(proof.name() + " is locked out, or its token was deleted");
+      throw AuthenticatedUser.rejection(
+          proof.name() + " is locked out, or its token was deleted or its password changed");
     }
     return user(call, proof);
+  }
+
+  /** Whether a secret has the form of a token, and so is not a password. */
+  static boolean isToken(String secret) {
+    return UserTokens.id(secret.strip()) != null
+        || secret.startsWith(ClusterFile.ADMIN_TOKEN)
+        || (secret.startsWith("eyJ") && IdentityProviders.isJwt(secret));
   }
 
   /** Authenticates a token outside of a call. Rejects it as a call would, but records nothing. */

@@ -3,18 +3,22 @@ package io.flotilla.node.broker.access;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.broker.request.CurrentRules;
+import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.security.AuthenticatedUser;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.security.Scram;
+import io.flotilla.node.security.Scram.Challenge;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.AccessToken;
 import io.flotilla.proto.state.v1.ScramKeys;
+import io.flotilla.proto.state.v1.StoredPassword;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +38,7 @@ public final class ConnectionLogins {
   private final CurrentRules rules;
   private final Audit audit;
   private final RefreshGate refreshes;
+  private final PasswordChecks passwords;
 
   /** When the last successful refresh of the metadata began. */
   private volatile long refreshedNanos = System.nanoTime();
@@ -50,6 +55,7 @@ public final class ConnectionLogins {
     this.rules = rules;
     this.audit = audit;
     this.refreshes = new RefreshGate(security.time());
+    this.passwords = new PasswordChecks(security.time());
   }
 
   /** Whether the cluster has users. */
@@ -98,44 +104,99 @@ public final class ConnectionLogins {
     return Login.missing(String.valueOf(why.getMessage()));
   }
 
+  /** Begins a login by PLAIN or SCRAM, from this address. */
+  public Attempt attempt(String host) {
+    return new Attempt(passwords.new Guess(host));
+  }
+
   /**
-   * Checks a SCRAM proof against each token of a user. An unknown or locked user gets the same
-   * steps and the same error as a wrong password.
-   *
-   * @param sinceNanos when the proof arrived. It is refused only by metadata that is newer
+   * One login with one secret. After an error with a delay, it may be checked again. An unknown or
+   * locked user gets the same steps and the same error as a wrong password. A secret is refused
+   * only by metadata that is newer than {@code sinceNanos}, its arrival.
    */
-  public Proven byScram(
-      Scram scram, String name, String authMessage, byte[] proof, long sinceNanos) {
+  public final class Attempt {
+    private final PasswordChecks.Guess guess;
+
+    private Attempt(PasswordChecks.Guess guess) {
+      this.guess = guess;
+    }
+
+    /** Checks a password or a token. The mode observe tolerates a wrong one. */
+    public Login byPlain(@Nullable String name, String secret, long sinceNanos) {
+      if (name == null || !AccessImage.isLocalUser(name) || Authentication.isToken(secret)) {
+        return byToken(name, secret);
+      }
+      try {
+        StoredPassword password = find(name, sinceNanos, user -> guess.byText(user, secret));
+        return login(name, password.getId());
+      } catch (FlotillaException why) {
+        if (isRequired()) {
+          throw why;
+        }
+        return missing(why);
+      }
+    }
+
+    /** SCRAM's first reply. Every name gets one. */
+    public Challenge challenge(Scram scram, String name) {
+      return Passwords.of(rules.current(), name).challenge(scram);
+    }
+
+    /** Checks a SCRAM proof against the tokens and the password of a user. */
+    public Proven byScram(
+        Scram scram, String name, Challenge sent, String message, byte[] proof, long sinceNanos) {
+      return find(
+          name,
+          sinceNanos,
+          user -> {
+            if (!user.challenge(scram).equals(sent)) { // The password may be right.
+              throw new FlotillaException(
+                  ErrorReason.ERROR_REASON_RULES_STALE, "the salt has changed during the login");
+            }
+            return prove(user, scram, message, proof);
+          });
+    }
+
+    /** Tokens come first. They cannot be guessed, so no limit delays them. */
+    private @Nullable Proven prove(Passwords user, Scram scram, String message, byte[] proof) {
+      AccessState row = user.row();
+      List<AccessToken> tokens = row.getLocked() ? List.of() : row.getTokensList();
+      for (int i = 0; i < MetadataLimits.TOKENS_PER_USER_MAX; i++) {
+        AccessToken token = i < tokens.size() ? tokens.get(i) : AccessToken.getDefaultInstance();
+        ScramKeys keys = scram.of(token);
+        if (scram.accepts(keys, message, proof)) {
+          return new Proven(
+              login(row.getWho(), token.getId()), scram.serverSignature(keys, message));
+        }
+      }
+      StoredPassword found = guess.byProof(user, scram, message, proof);
+      return found == null
+          ? null
+          : new Proven(
+              login(row.getWho(), found.getId()), scram.serverSignature(found.getKeys(), message));
+    }
+  }
+
+  private static Login login(String name, String secretId) {
+    return Login.of(new AuthenticatedUser(name, List.of(), secretId, null));
+  }
+
+  private <T> T find(String name, long sinceNanos, Function<Passwords, @Nullable T> check) {
     boolean fresh = refreshedNanos - sinceNanos > 0;
-    Proven proven = find(scram, name, authMessage, proof);
-    if (proven == null && !fresh) {
+    T found = check.apply(Passwords.of(rules.current(), name));
+    if (found == null && !fresh) {
       refreshes.pass();
       long began = System.nanoTime();
       router.topics().awaitFresh();
       refreshedNanos = began;
-      proven = find(scram, name, authMessage, proof);
+      found = check.apply(Passwords.of(rules.current(), name));
     }
-    if (proven == null) {
+    if (found == null) {
       throw AuthenticatedUser.rejection(
-          "the user name or the token is wrong, or the user is locked. A token from before feature"
-              + " level 3 works only with PLAIN: create a new one with flotilla user token");
+          "the user name, password or token is wrong, or the user is locked. A token that is older"
+              + " than the user's password or than feature level 3 may work only with PLAIN");
     }
-    return proven;
-  }
-
-  private @Nullable Proven find(Scram scram, String name, String authMessage, byte[] proof) {
-    AccessState user = rules.current().rows().get(name);
-    List<AccessToken> tokens = user == null || user.getLocked() ? List.of() : user.getTokensList();
-    for (int i = 0; i < MetadataLimits.TOKENS_PER_USER_MAX; i++) {
-      AccessToken token = i < tokens.size() ? tokens.get(i) : AccessToken.getDefaultInstance();
-      ScramKeys keys = scram.of(token);
-      if (scram.accepts(keys, authMessage, proof)) {
-        return new Proven(
-            Login.of(new AuthenticatedUser(name, List.of(), token.getId(), null)),
-            scram.serverSignature(keys, authMessage));
-      }
-    }
-    return null;
+    return found;
   }
 
   /** The time until a login expires, at least 1; 0 if it never does. */

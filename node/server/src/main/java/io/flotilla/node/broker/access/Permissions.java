@@ -1,6 +1,7 @@
 package io.flotilla.node.broker.access;
 
 import static io.flotilla.proto.types.v1.Operation.OPERATION_ALTER;
+import static io.flotilla.proto.types.v1.Operation.OPERATION_ALTER_CONFIGS;
 import static io.flotilla.proto.types.v1.Operation.OPERATION_CONFIGURE;
 import static io.flotilla.proto.types.v1.Operation.OPERATION_CREATE;
 import static io.flotilla.proto.types.v1.Operation.OPERATION_DELETE;
@@ -312,7 +313,7 @@ final class Permissions {
     caller.require(OPERATION_ALTER, RESOURCE_CLUSTER, "");
   }
 
-  /** Users may change their own tokens. */
+  /** Users may change their own tokens, but not choose a password, which may be weak. */
   private static void requireAlter(Caller caller, AlterUserRequest request) {
     AlterUserRequest tokens =
         AlterUserRequest.newBuilder()
@@ -320,7 +321,16 @@ final class Permissions {
             .setCreateToken(request.getCreateToken())
             .addAllDeleteTokens(request.getDeleteTokensList())
             .build();
-    if (!request.equals(tokens)) {
+    boolean permittedQuota =
+        request.toBuilder()
+                    .clearName()
+                    .clearQuota()
+                    .clearCreateIfMissing()
+                    .build()
+                    .getSerializedSize()
+                == 0
+            && caller.may(OPERATION_ALTER_CONFIGS, RESOURCE_CLUSTER, "");
+    if (!request.equals(tokens) && !permittedQuota) {
       requireAccess(caller);
     }
   }

@@ -91,11 +91,11 @@ final class UserTokens {
   }
 
   /** Like {@link #stored}, with keys for SCRAM. They need feature level 3. */
-  static AccessToken storedWithScram(String user, String token, long nowMs) {
+  static AccessToken storedWithScram(Passwords user, String token, long nowMs) {
     return stored(token, nowMs).toBuilder()
         .setHash(ByteString.copyFrom(hash(BESIDE_SCRAM + token)))
-        .setScramSha256(Scram.SHA_256.keys(user, token))
-        .setScramSha512(Scram.SHA_512.keys(user, token))
+        .setScramSha256(user.derive(Scram.SHA_256, token))
+        .setScramSha512(user.derive(Scram.SHA_512, token))
         .build();
   }
 

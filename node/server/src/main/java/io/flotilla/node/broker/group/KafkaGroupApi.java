@@ -307,9 +307,7 @@ public final class KafkaGroupApi {
               for (GroupSnapshot one : page) {
                 ConsumerGroupState state = GroupDescriber.state(one);
                 last = state.getName();
-                if (context
-                    .caller()
-                    .may(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_GROUP, last)) {
+                if (context.caller().mayListGroup(last)) {
                   context.account().reserve(256 + 2L * one.getSerializedSize());
                   found.add(
                       new Group(

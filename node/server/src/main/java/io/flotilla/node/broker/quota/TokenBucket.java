@@ -9,7 +9,7 @@ import io.flotilla.node.model.Time;
  * gets a position: the total taken so far. It waits until the bucket is refilled up to there, so
  * streams are served in order, and none starves. Thread-safe.
  */
-final class TokenBucket {
+public final class TokenBucket {
 
   private final Time time;
 
@@ -25,13 +25,13 @@ final class TokenBucket {
   @GuardedBy("this")
   private double tokens = Double.MAX_VALUE; // negative means debt
 
-  TokenBucket(Time time) {
+  public TokenBucket(Time time) {
     this.time = time;
     this.filledNanos = time.nanos();
   }
 
   /** Takes tokens, even if the balance becomes negative, and returns the position. */
-  synchronized long take(long count, long perSecond) {
+  public synchronized long take(long count, long perSecond) {
     fill(perSecond);
     tokens -= (double) count;
     taken += count;
@@ -48,7 +48,7 @@ final class TokenBucket {
   }
 
   /** The time until the position is due; 0 if it is due now. */
-  synchronized long delayMs(long position, long perSecond) {
+  public synchronized long delayMs(long position, long perSecond) {
     fill(perSecond);
     double missing = (double) (position - taken) - tokens;
     return missing <= 0 ? 0 : (long) Math.ceil(missing * 1_000 / (double) perSecond);

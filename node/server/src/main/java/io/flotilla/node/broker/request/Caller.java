@@ -1,6 +1,7 @@
 package io.flotilla.node.broker.request;
 
 import com.google.common.hash.Hashing;
+import com.google.protobuf.ByteString;
 import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Time;
@@ -33,7 +34,7 @@ public final class Caller {
 
   /** The image before the first check. Declared first, because the constants below need it. */
   private static final AccessImage NOTHING =
-      new AccessImage(Collections.emptySortedMap(), Map.of(), List.of());
+      new AccessImage(Collections.emptySortedMap(), Map.of(), List.of(), ByteString.EMPTY);
 
   /** Every caller when {@code security.mode} is none. */
   public static final Caller ANYBODY = new Caller("anybody", Kind.ADMINISTRATOR, null);
@@ -375,6 +376,14 @@ public final class Caller {
     return kind != Kind.USER
         || !enforced
         || decide(access.get(), new Need(operation, resource, of)).allowed();
+  }
+
+  /** As in Kafka, DESCRIBE on the cluster lists all groups. A deny rule still hides one. */
+  public boolean mayListGroup(String group) {
+    Need need = new Need(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_GROUP, group);
+    return may(need.operation, need.resource, group)
+        || (may(need.operation, Resource.RESOURCE_CLUSTER, "")
+            && decide(access.get(), need).rule() == null);
   }
 
   /** Whether the token is still valid, and no permission granted so far has been revoked. */

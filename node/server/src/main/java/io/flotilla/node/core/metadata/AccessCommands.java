@@ -1,12 +1,12 @@
 package io.flotilla.node.core.metadata;
 
+import io.flotilla.node.model.AccessChecks;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.model.PrintableName;
-import io.flotilla.node.model.TopicName;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.AlterAccess;
 import io.flotilla.proto.state.v1.Requester;
+import io.flotilla.proto.state.v1.StoredPassword;
 import io.flotilla.proto.types.v1.AccessRule;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
@@ -16,6 +16,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -26,26 +27,11 @@ import org.jspecify.annotations.Nullable;
 record AccessCommands(MetadataState state) {
 
   private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9._-]{1,100}");
-  private static final Pattern RESOURCE =
-      Pattern.compile("[a-zA-Z0-9._-]{0,200}\\*|[a-zA-Z0-9._-]{1,200}");
-  private static final Pattern TOPICS = Pattern.compile("[a-zA-Z0-9._-]*\\*|[a-zA-Z0-9._-]+");
-
-  /** The operations that some call requires. A rule for any other operation could never match. */
-  private static final Map<Resource, List<String>> OPERATIONS =
-      Map.of(
-          Resource.RESOURCE_TOPIC,
-              List.of("read", "write", "create", "delete", "alter", "describe", "all"),
-          Resource.RESOURCE_GROUP, List.of("read", "delete", "describe", "all"),
-          Resource.RESOURCE_CLUSTER, List.of("create", "alter", "describe", "configure", "all"),
-          Resource.RESOURCE_PRODUCER, List.of("write", "describe", "all"));
-
-  /** In bytes per second. A lower quota most likely means that the unit was left out. */
-  private static final long BYTE_RATE_MIN = 1_000;
 
   void alter(AlterAccess command, long nowMs, WriteBatch batch) {
     String who = command.getWho();
     AccessState before = state.access().rows().get(who);
-    boolean user = NAME.matcher(who).matches();
+    boolean user = AccessChecks.isUser(who, state.featureLevel());
     if (before != null && before.getRestored() && RestoreCommands.follows(state.backup())) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_POLICY_VIOLATION,
@@ -73,7 +59,8 @@ record AccessCommands(MetadataState state) {
       throw FlotillaException.invalid(
           "\""
               + who
-              + "\" must be a user's name, [a-zA-Z0-9._-]{1,100}, role:NAME, or *. External"
+              + "\" must be a user's name, [a-zA-Z0-9._-]{1,100}, role:NAME, or *. From"
+              + " feature level 3 on, a user's name may also have @, + and /. External"
               + " users are not created. They are oidc:NAME, k8s:NAMESPACE/ACCOUNT or cert:NAME,"
               + " with the roles role:oidc:NAME. These may end in * for a prefix");
     }
@@ -85,7 +72,7 @@ record AccessCommands(MetadataState state) {
         throw new FlotillaException(
             ErrorReason.ERROR_REASON_USER_EXISTS, "there is a user \"" + who + "\"");
       }
-    } else if (user) {
+    } else if (user && !command.getCreateIfMissing()) {
       requireExists(before, who);
     }
     AccessState next =
@@ -98,7 +85,8 @@ record AccessCommands(MetadataState state) {
     requireEffect(command, next);
     // A row that is not a user's is stored only while it has content.
     boolean empty =
-        !user && next.toBuilder().clearWho().clearCreatedUnixMs().build().getSerializedSize() == 0;
+        (!user || (before == null && command.getCreateIfMissing()))
+            && next.toBuilder().clearWho().clearCreatedUnixMs().build().getSerializedSize() == 0;
     if (empty ? before != null : !next.equals(before)) {
       put(command, empty ? null : next, batch);
     }
@@ -109,7 +97,7 @@ record AccessCommands(MetadataState state) {
     String who = saved.getWho();
     AccessState before = state.access().rows().get(who);
     if (before == null || before.getRestored()) {
-      boolean user = NAME.matcher(who).matches();
+      boolean user = AccessChecks.isUser(who, state.featureLevel());
       if (!user && !isExternal(who) && !isRole(who) && !who.equals(AccessImage.EVERYBODY)) {
         throw FlotillaException.invalid("the name is not valid");
       }
@@ -117,14 +105,14 @@ record AccessCommands(MetadataState state) {
       state.putAccess(who, saved.toBuilder().setRestored(true).build(), batch);
     } else {
       AccessState next = AccessImage.restricted(before, saved);
-      check(next, NAME.matcher(who).matches());
+      check(next, AccessChecks.isUser(who, state.featureLevel()));
       state.putAccess(who, next, batch);
     }
   }
 
   private void put(AlterAccess command, @Nullable AccessState next, WriteBatch batch) {
     if (command.hasRequester()) {
-      requirePermitted(command.getRequester(), next);
+      requirePermitted(command, next);
     }
     // The row is now this cluster's own. Otherwise another restore would undo a revocation.
     AccessState own = next == null ? null : next.toBuilder().clearRestored().build();
@@ -136,7 +124,8 @@ record AccessCommands(MetadataState state) {
    * Checks the requester again, in the order of the log. Otherwise a command in flight could undo
    * the revocation that is applied before it. A retry changes nothing, and so is not checked.
    */
-  private void requirePermitted(Requester by, @Nullable AccessState next) {
+  private void requirePermitted(AlterAccess command, @Nullable AccessState next) {
+    Requester by = command.getRequester();
     AccessImage access = state.access();
     if (!access.isValid(by.getName(), by.getTokenId())) {
       throw new FlotillaException(
@@ -150,10 +139,24 @@ record AccessCommands(MetadataState state) {
             && own.toBuilder()
                 .clearTokens()
                 .addAllTokens(next.getTokensList())
+                .setSaltKey(next.getSaltKey())
                 .build()
                 .equals(next);
     List<AccessState> rights = access.rights(by.getName(), by.getRolesList());
+    boolean permittedQuota =
+        command.toBuilder()
+                    .clearWho()
+                    .clearRequester()
+                    .clearQuota()
+                    .clearCreateIfMissing()
+                    .build()
+                    .getSerializedSize()
+                == 0
+            && AccessImage.decide(
+                    rights, Operation.OPERATION_ALTER_CONFIGS, Resource.RESOURCE_CLUSTER, "")
+                .allowed();
     if (!ownTokens
+        && !permittedQuota
         && !AccessImage.decide(rights, Operation.OPERATION_ALTER, Resource.RESOURCE_CLUSTER, "")
             .allowed()) {
       throw new FlotillaException(
@@ -223,6 +226,14 @@ record AccessCommands(MetadataState state) {
         .filter(token -> !command.getRemoveTokensList().contains(token.getId()))
         .filter(token -> !command.getAddTokensList().contains(token))
         .forEach(next::addTokens);
+    Map<String, StoredPassword> passwords = new TreeMap<>();
+    before.getPasswordsList().forEach(one -> passwords.put(one.getMechanism(), one));
+    command.getRemovePasswordsList().forEach(passwords::remove);
+    command.getSetPasswordsList().forEach(one -> passwords.put(one.getMechanism(), one));
+    next.clearPasswords().addAllPasswords(passwords.values());
+    if (before.getSaltKey().isEmpty()) {
+      next.setSaltKey(command.getSaltKey());
+    }
     Quota quota = before.getQuota().toBuilder().mergeFrom(command.getQuota()).build();
     if (quota.getAllFields().values().stream().allMatch(limit -> limit.equals(0L))) {
       next.clearQuota();
@@ -244,6 +255,10 @@ record AccessCommands(MetadataState state) {
       throw FlotillaException.invalid(
           next.getWho() + " has rules and quotas only: roles, tokens and locks are for users");
     }
+    if (!user && next.getPasswordsCount() > 0) {
+      throw FlotillaException.invalid(
+          next.getWho() + " cannot have a password: it is not a user of this cluster");
+    }
     atMost("tokens of a user", next.getTokensCount(), MetadataLimits.TOKENS_PER_USER_MAX);
     atMost("roles of a user", next.getRolesCount(), MetadataLimits.ROLES_PER_USER_MAX);
     next.getRolesList().stream()
@@ -253,11 +268,8 @@ record AccessCommands(MetadataState state) {
               throw FlotillaException.invalid(
                   "role \"" + role + "\" must match [a-zA-Z0-9._-]{1,100}");
             });
-    next.getRulesList().forEach(this::check);
-    checkLimit("the publish rate in bytes", next.getQuota().getPublishRate(), BYTE_RATE_MIN);
-    checkLimit("the read rate in bytes", next.getQuota().getReadRate(), BYTE_RATE_MIN);
-    checkLimit("the request rate", next.getQuota().getRequestRate(), 1);
-    checkLimit("the number of streams", next.getQuota().getStreams(), 1);
+    next.getRulesList().forEach(rule -> AccessChecks.check(rule, state.featureLevel()));
+    AccessChecks.check(next.getQuota());
     AccessState before = state.access().rows().get(next.getWho());
     int others = state.access().rules() - (before == null ? 0 : before.getRulesCount());
     atMost("rules", others + next.getRulesCount(), MetadataLimits.ACCESS_RULES_MAX);
@@ -265,64 +277,9 @@ record AccessCommands(MetadataState state) {
     atMost("users", users, MetadataLimits.USERS_MAX);
   }
 
-  private static void checkLimit(String what, long limit, long min) {
-    if (limit != 0 && limit < min) {
-      throw FlotillaException.invalid(what + " must be at least " + min + ", not " + limit);
-    }
-  }
-
   private static void atMost(String what, int count, int max) {
     if (count > max) {
       throw FlotillaException.invalid("there would be " + count + " " + what + "; at most " + max);
-    }
-  }
-
-  /** Kafka clients use any printable text as a group's name or a transactional id. */
-  private boolean isWideName(AccessRule rule) {
-    String name = rule.getName();
-    String fixed = name.endsWith("*") ? name.substring(0, name.length() - 1) : name;
-    return rule.getResource() != Resource.RESOURCE_TOPIC
-        && state.featureLevel() >= MetadataLimits.KAFKA_LEVEL
-        && !fixed.isEmpty()
-        && fixed.length() <= 200
-        && !fixed.contains("*")
-        && PrintableName.isPrintable(fixed);
-  }
-
-  private void check(AccessRule rule) {
-    boolean cluster = rule.getResource() == Resource.RESOURCE_CLUSTER;
-    if (rule.getOperation() == Operation.OPERATION_UNSPECIFIED
-        || rule.getOperation() == Operation.UNRECOGNIZED
-        || rule.getResource() == Resource.RESOURCE_UNSPECIFIED
-        || rule.getResource() == Resource.UNRECOGNIZED) {
-      throw FlotillaException.invalid("a rule needs an operation and a resource that are known");
-    }
-    Pattern names = rule.getResource() == Resource.RESOURCE_TOPIC ? TOPICS : RESOURCE;
-    if (cluster
-        ? !rule.getName().isEmpty()
-        : !names.matcher(rule.getName()).matches() && !isWideName(rule)) {
-      throw FlotillaException.invalid(
-          cluster
-              ? "a rule for the cluster has no name, not \"" + rule.getName() + "\""
-              : "\"" + rule.getName() + "\" must be a name, or a prefix followed by *");
-    }
-    List<String> possible =
-        rule.getResource() == Resource.RESOURCE_PRODUCER
-                && state.featureLevel() < MetadataLimits.TRANSACTION_LEVEL
-            ? List.of("write", "all") // As older nodes decide.
-            : OPERATIONS.getOrDefault(rule.getResource(), List.of());
-    if (possible.stream()
-        .noneMatch(word -> rule.getOperation().name().equalsIgnoreCase("operation_" + word))) {
-      throw FlotillaException.invalid(
-          "the rule could never match: the operations on this kind of resource are "
-              + String.join(", ", possible));
-    }
-    if (rule.getResource() == Resource.RESOURCE_TOPIC) {
-      String fixed = rule.getName().replace("*", "");
-      // These prefixes are not names, but names begin with them.
-      if (!List.of("*", ".*", "..*").contains(rule.getName())) {
-        TopicName.check(fixed, state.featureLevel());
-      }
     }
   }
 }

@@ -1,5 +1,7 @@
 package io.flotilla.node.core.metadata;
 
+import com.google.protobuf.ByteString;
+import io.flotilla.node.model.AccessChecks;
 import io.flotilla.node.model.PrintableName;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.AccessToken;
@@ -25,11 +27,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param rows the entries, keyed by user name, {@code role:NAME}, a prefix of external users or
  *     roles followed by {@code *}, or {@code *} for all users
- * @param owners the owner of each token, by token id
+ * @param owners the owner of each token and password, by its id
  * @param prefixLengths the distinct lengths of the prefixes that have a row, longest first
+ * @param saltKey the secret for SCRAM salts; empty until a user has SCRAM keys
  */
 public record AccessImage(
-    SortedMap<String, AccessState> rows, Map<String, String> owners, List<Integer> prefixLengths) {
+    SortedMap<String, AccessState> rows,
+    Map<String, String> owners,
+    List<Integer> prefixLengths,
+    ByteString saltKey) {
 
   /** This role may do everything, regardless of rules. */
   public static final String ADMIN = "admin";
@@ -45,24 +51,24 @@ public record AccessImage(
 
   public static final String ROLE = "role:";
 
-  private static final Pattern EXTERNAL =
-      Pattern.compile("(oidc|cert|k8s(?=:[^/:]+/[^/:]+$)):(?! )[^*]{1,255}(?<! )");
   private static final Pattern PREFIX =
       Pattern.compile("(oidc|cert|k8s(?=:([^/:]+/)?[^/:]+$)):(?! )[^*]{0,255}\\*");
 
   private static final String ANY = "*";
 
-  /** Each of these operations implies DESCRIBE, as in Kafka (StandardAuthorizerData). */
+  /** Each of these operations implies DESCRIBE. */
   private static final Set<Operation> DESCRIBING =
       Set.of(
           Operation.OPERATION_READ,
           Operation.OPERATION_WRITE,
           Operation.OPERATION_DELETE,
           Operation.OPERATION_ALTER,
-          Operation.OPERATION_CONFIGURE);
+          Operation.OPERATION_CONFIGURE,
+          Operation.OPERATION_DESCRIBE_CONFIGS,
+          Operation.OPERATION_ALTER_CONFIGS);
 
   public static final AccessImage EMPTY =
-      new AccessImage(Collections.emptySortedMap(), Map.of(), List.of());
+      new AccessImage(Collections.emptySortedMap(), Map.of(), List.of(), ByteString.EMPTY);
 
   /**
    * The result of an authorization check.
@@ -79,6 +85,14 @@ public record AccessImage(
     Map<String, String> owners = new HashMap<>();
     rows.values()
         .forEach(row -> row.getTokensList().forEach(t -> owners.put(t.getId(), row.getWho())));
+    rows.values()
+        .forEach(row -> row.getPasswordsList().forEach(p -> owners.put(p.getId(), row.getWho())));
+    ByteString saltKey =
+        rows.values().stream()
+            .filter(row -> !row.getSaltKey().isEmpty())
+            .min(Comparator.comparingLong(AccessState::getCreatedUnixMs))
+            .map(AccessState::getSaltKey)
+            .orElse(ByteString.EMPTY);
     List<Integer> prefixLengths =
         rows.keySet().stream()
             .filter(who -> who.endsWith(ANY) && !who.equals(EVERYBODY))
@@ -86,7 +100,7 @@ public record AccessImage(
             .distinct()
             .sorted(Comparator.reverseOrder())
             .toList();
-    return new AccessImage(Collections.unmodifiableSortedMap(rows), owners, prefixLengths);
+    return new AccessImage(Collections.unmodifiableSortedMap(rows), owners, prefixLengths, saltKey);
   }
 
   /** Returns a copy with the row replaced, or removed if it is null. */
@@ -126,7 +140,7 @@ public record AccessImage(
 
   /** Whether this user or role is authenticated externally. It then needs no row. */
   public static boolean isExternal(String name) {
-    return EXTERNAL.matcher(name).matches() && PrintableName.isPrintable(name);
+    return AccessChecks.isExternal(name);
   }
 
   /** Whether this is a prefix of external names followed by *, such as {@code k8s:shop/*}. */
@@ -280,7 +294,11 @@ public record AccessImage(
   }
 
   private static boolean isOf(AccessRule rule, Operation operation) {
-    return rule.getOperation() == operation || rule.getOperation() == Operation.OPERATION_ALL;
+    return rule.getOperation() == operation
+        || rule.getOperation() == Operation.OPERATION_ALL
+        || (rule.getOperation() == Operation.OPERATION_ALTER_CONFIGS
+            && operation == Operation.OPERATION_ALTER
+            && rule.getResource() == Resource.RESOURCE_TOPIC);
   }
 
   /** Whether the rule matches every resource that the name can match. */

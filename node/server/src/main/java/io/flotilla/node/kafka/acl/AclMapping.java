@@ -9,19 +9,20 @@ import io.flotilla.kafka.wire.message.CreateAclsRequestData.AclCreation;
 import io.flotilla.kafka.wire.resource.PatternType;
 import io.flotilla.kafka.wire.resource.ResourcePattern;
 import io.flotilla.kafka.wire.resource.ResourceType;
+import io.flotilla.node.model.AccessChecks;
+import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.AccessRule;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Converts between Kafka's ACLs and our rules. They have the same numbers, but 11 is ALTER_CONFIGS
  * in Kafka, and here it allows removing nodes. An ACL without an equal is rejected with
  * INVALID_ARGUMENT. Pure.
  */
-final class AclMapping {
+public final class AclMapping {
   private static final String ANY = "*";
   private static final String CLUSTER = "kafka-cluster";
   private static final String USER = "User:";
@@ -33,15 +34,16 @@ final class AclMapping {
    *
    * @param who as in {@code AlterUserRequest.name}
    */
-  record Held(String who, AccessRule rule) {}
+  public record Held(String who, AccessRule rule) {}
 
   private AclMapping() {}
 
-  /** The rule for an ACL; empty if it allows what needs no rule of its own here. */
-  static Optional<Held> rule(AclCreation acl) {
+  /** The rule for an ACL. */
+  public static Held rule(AclCreation acl) {
     String who = who(acl.principal());
     if (!acl.host().equals(ANY)) {
-      throw FlotillaException.invalid("rules apply to all hosts: the host must be *");
+      throw FlotillaException.invalid(
+          "rules apply to all hosts: the host must be *. Restrict addresses with a firewall");
     }
     AclPermissionType permission = AclPermissionType.fromCode(acl.permissionType());
     if (permission != AclPermissionType.ALLOW && permission != AclPermissionType.DENY) {
@@ -54,31 +56,22 @@ final class AclMapping {
     }
     String name = name(type, PatternType.fromCode(acl.resourcePatternType()), acl.resourceName());
     AclOperation asked = AclOperation.fromCode(acl.operation());
-    if (permission == AclPermissionType.ALLOW && needsNoRule(type, asked)) {
-      return Optional.empty();
-    }
-    Operation operation = operation(type, asked);
+    Operation operation =
+        asked == AclOperation.ALTER_CONFIGS
+            ? Operation.OPERATION_ALTER_CONFIGS
+            : Operation.forNumber(asked.code());
     if (operation == null) {
       throw FlotillaException.invalid("no rule means the same as " + asked + " on a " + type);
     }
-    AccessRule.Builder rule = AccessRule.newBuilder().setOperation(operation).setResource(resource);
-    return Optional.of(
-        new Held(who, rule.setName(name).setDeny(permission == AclPermissionType.DENY).build()));
-  }
-
-  /** {@code kafka-acls --producer} adds this beside the ACLs that count. */
-  private static boolean needsNoRule(ResourceType type, AclOperation operation) {
-    return type == ResourceType.CLUSTER && operation == AclOperation.IDEMPOTENT_WRITE;
-  }
-
-  private static @Nullable Operation operation(ResourceType type, AclOperation operation) {
-    return switch (operation) {
-      case ALL, READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE ->
-          Operation.forNumber(operation.code());
-      case DESCRIBE_CONFIGS -> Operation.OPERATION_DESCRIBE;
-      case ALTER_CONFIGS -> type == ResourceType.TOPIC ? Operation.OPERATION_ALTER : null;
-      default -> null;
-    };
+    AccessRule rule =
+        AccessRule.newBuilder()
+            .setOperation(operation)
+            .setResource(resource)
+            .setName(name)
+            .setDeny(permission == AclPermissionType.DENY)
+            .build();
+    AccessChecks.check(rule, FeatureLevel.newest());
+    return new Held(who, rule);
   }
 
   private static String who(String principal) {
@@ -88,7 +81,9 @@ final class AclMapping {
     if (!principal.startsWith(USER) || principal.startsWith(USER + OUR_ROLE)) {
       throw FlotillaException.invalid("a principal is User:NAME, User:* or Role:NAME");
     }
-    return principal.substring(USER.length());
+    String name = principal.substring(USER.length());
+    boolean many = name.equals(ANY) || name.matches("(oidc|cert|k8s):.*\\*");
+    return many ? name : Principals.user(name);
   }
 
   private static String name(ResourceType type, PatternType pattern, String name) {
@@ -110,27 +105,24 @@ final class AclMapping {
     return literal ? name : name + ANY;
   }
 
-  /**
-   * The rule as an ACL, if it matches the filter. A filter for DESCRIBE_CONFIGS or ALTER_CONFIGS
-   * finds the rule that such an ACL has become, so that what was granted can be revoked.
-   */
+  /** The rule as an ACL, if it matches the filter. */
   static Optional<AclBinding> matching(Held held, AclBindingFilter filter) {
     AccessRule rule = held.rule;
     ResourceType type = ResourceType.fromCode((byte) rule.getResourceValue());
-    AclOperation asked = filter.entryFilter().operation();
     AclOperation operation =
-        operation(type, asked) == rule.getOperation()
-            ? asked
+        rule.getOperation() == Operation.OPERATION_ALTER_CONFIGS
+            ? AclOperation.ALTER_CONFIGS
             : AclOperation.fromCode((byte) rule.getOperationValue());
     String name = type == ResourceType.CLUSTER ? CLUSTER : rule.getName();
     ResourcePattern pattern =
         name.endsWith(ANY) && !name.equals(ANY)
             ? new ResourcePattern(type, name.substring(0, name.length() - 1), PatternType.PREFIXED)
             : new ResourcePattern(type, name, PatternType.LITERAL);
+    boolean byOurName = (USER + held.who).equals(filter.entryFilter().principal());
     String principal =
         held.who.startsWith(OUR_ROLE)
             ? ROLE + held.who.substring(OUR_ROLE.length())
-            : USER + held.who;
+            : USER + (byOurName ? held.who : Principals.shown(held.who));
     AclPermissionType permission =
         rule.getDeny() ? AclPermissionType.DENY : AclPermissionType.ALLOW;
     return Optional.of(

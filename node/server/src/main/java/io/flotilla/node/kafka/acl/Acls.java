@@ -25,7 +25,6 @@ import io.flotilla.kafka.wire.requests.DescribeAclsResponse;
 import io.flotilla.kafka.wire.resource.PatternType;
 import io.flotilla.kafka.wire.resource.ResourcePatternFilter;
 import io.flotilla.kafka.wire.resource.ResourceType;
-import io.flotilla.node.broker.Broker;
 import io.flotilla.node.kafka.acl.AclMapping.Held;
 import io.flotilla.node.kafka.call.Api;
 import io.flotilla.node.kafka.call.Call;
@@ -35,9 +34,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.v1.AlterUserRequest;
 import io.flotilla.proto.v1.AlterUserResponse;
-import io.flotilla.proto.v1.ListUsersRequest;
 import io.flotilla.proto.v1.User;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,20 +42,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
  * DescribeAcls, CreateAcls and DeleteAcls, on the rules of users and roles. Without security they
  * fail with SECURITY_DISABLED. Thread-safe.
  */
-public record Acls(Broker broker) {
-  /** Below a user's share of the changes of users that a node takes. */
-  private static final int AT_ONCE = 8;
-
-  private static final int PAGE_SIZE = 1_000;
-
-  /** The estimated heap of a rule, or of an ACL in a response. */
-  private static final long RULE_BYTES = 512;
-
+public record Acls(Users users) {
   public List<Api<?>> apis() {
     return List.of(
         Api.of(ApiKeys.DESCRIBE_ACLS, 1, 3, DescribeAclsRequestData.class, this::describe),
@@ -68,30 +58,11 @@ public record Acls(Broker broker) {
 
   /** All current rules, if the caller may do this to the cluster. */
   private CompletableFuture<List<Held>> rules(Operation needed, Call call) {
-    boolean changes = needed == Operation.OPERATION_ALTER;
-    return call.admit(changes ? AlterUserRequest.getDescriptor() : ListUsersRequest.getDescriptor())
-        .thenCompose(broker.catalog()::read)
-        .thenCompose(
-            view -> {
-              view.requireCluster(needed);
-              return pages("", new ArrayList<>(), call);
-            });
+    return users.all(needed, call).thenApply(all -> all.stream().flatMap(Acls::rules).toList());
   }
 
-  private CompletableFuture<List<Held>> pages(String token, List<Held> all, Call call) {
-    var request = ListUsersRequest.newBuilder().setPageSize(PAGE_SIZE).setPageToken(token);
-    return call.ask(broker.access()::listUsers, request.build())
-        .thenCompose(
-            page -> {
-              for (User user : page.getUsersList()) {
-                call.reserve(user.getRulesCount() * RULE_BYTES);
-                user.getRulesList().forEach(rule -> all.add(new Held(user.getName(), rule)));
-              }
-              String next = page.getNextPageToken();
-              return next.isEmpty()
-                  ? CompletableFuture.completedFuture(all)
-                  : pages(next, all, call);
-            });
+  private static Stream<Held> rules(User user) {
+    return user.getRulesList().stream().map(rule -> new Held(user.getName(), rule));
   }
 
   private CompletableFuture<DescribeAclsResponseData> describe(
@@ -142,7 +113,8 @@ public record Acls(Broker broker) {
     return rules(Operation.OPERATION_ALTER, call)
         .thenApply(Set::copyOf)
         .thenCompose(
-            rules -> Items.each(call, request.creations(), AT_ONCE, acl -> add(acl, rules, call)))
+            rules ->
+                Items.each(call, request.creations(), Users.AT_ONCE, acl -> add(acl, rules, call)))
         .thenApply(
             all ->
                 new CreateAclsResponseData()
@@ -158,11 +130,12 @@ public record Acls(Broker broker) {
 
   /** Skips a rule that exists, because MirrorMaker sends all of them every few minutes. */
   private CompletableFuture<AlterUserResponse> add(AclCreation acl, Set<Held> rules, Call call) {
-    return AclMapping.rule(acl)
-        .filter(held -> !rules.contains(held))
-        .map(held -> AlterUserRequest.newBuilder().setName(held.who()).addAddRules(held.rule()))
-        .map(change -> call.ask(broker.access()::alterUser, change.build()))
-        .orElseGet(() -> CompletableFuture.completedFuture(AlterUserResponse.getDefaultInstance()));
+    Held held = AclMapping.rule(acl);
+    users.requireUsable(held.who());
+    return rules.contains(held)
+        ? CompletableFuture.completedFuture(AlterUserResponse.getDefaultInstance())
+        : users.alter(
+            AlterUserRequest.newBuilder().setName(held.who()).addAddRules(held.rule()), call);
   }
 
   private CompletableFuture<DeleteAclsResponseData> delete(
@@ -193,18 +166,14 @@ public record Acls(Broker broker) {
     for (Held held : rules) {
       Optional<AclBinding> acl = AclMapping.matching(held, filter);
       if (acl.isPresent()) {
-        call.reserve(RULE_BYTES);
+        call.reserve(Users.ENTRY_BYTES);
         found.put(held.who(), acl.get());
         changes
             .computeIfAbsent(held.who(), who -> AlterUserRequest.newBuilder().setName(who))
             .addRemoveRules(held.rule());
       }
     }
-    return Items.each(
-            call,
-            changes.values(),
-            AT_ONCE,
-            change -> call.ask(broker.access()::alterUser, change.build()))
+    return Items.each(call, changes.values(), Users.AT_ONCE, change -> users.alter(change, call))
         .thenApply(
             all ->
                 all.stream()

@@ -1,4 +1,4 @@
-/** Kafka's ACLs as our rules. Start with {@code AclMapping}. Runs on flotilla-call. */
+/** Kafka's ACLs, passwords and quotas. Start with {@code AclMapping}. Runs on flotilla-call. */
 @NullMarked
 package io.flotilla.node.kafka.acl;
 

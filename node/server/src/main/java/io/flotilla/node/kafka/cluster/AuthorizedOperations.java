@@ -21,10 +21,16 @@ final class AuthorizedOperations {
 
   private static final Map<AclOperation, Operation> CLUSTER =
       Map.of(
-          AclOperation.CREATE, Operation.OPERATION_CREATE,
-          AclOperation.ALTER, Operation.OPERATION_ALTER,
-          AclOperation.DESCRIBE, Operation.OPERATION_DESCRIBE,
-          AclOperation.DESCRIBE_CONFIGS, Operation.OPERATION_DESCRIBE);
+          AclOperation.CREATE,
+          Operation.OPERATION_CREATE,
+          AclOperation.ALTER,
+          Operation.OPERATION_ALTER,
+          AclOperation.DESCRIBE,
+          Operation.OPERATION_DESCRIBE,
+          AclOperation.ALTER_CONFIGS,
+          Operation.OPERATION_ALTER_CONFIGS,
+          AclOperation.DESCRIBE_CONFIGS,
+          Operation.OPERATION_DESCRIBE);
 
   private AuthorizedOperations() {}
 

@@ -10,6 +10,7 @@ import io.flotilla.kafka.wire.protocol.ApiKeys;
 import io.flotilla.kafka.wire.protocol.Errors;
 import io.flotilla.node.broker.access.ConnectionLogins;
 import io.flotilla.node.broker.access.Login;
+import io.flotilla.node.config.KafkaConfig;
 import io.flotilla.node.kafka.call.Api;
 import io.flotilla.node.kafka.call.Call;
 import io.flotilla.node.kafka.call.Session;
@@ -23,11 +24,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The APIs SaslHandshake and SaslAuthenticate. Any failure closes the connection, so each attempt
- * costs a TLS handshake. Clients give up after SASL_AUTHENTICATION_FAILED, so a node that cannot
- * check a login now closes the connection without a response. Thread-safe.
+ * The APIs SaslHandshake and SaslAuthenticate. Any failure closes the connection. Clients give up
+ * after SASL_AUTHENTICATION_FAILED, so a node that cannot check a login now closes the connection
+ * without a response. Thread-safe.
  */
-public record Sasl(ConnectionLogins logins) {
+public record Sasl(ConnectionLogins logins, KafkaConfig config) {
   private static final List<String> MECHANISMS =
       List.of("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER");
 
@@ -58,11 +59,13 @@ public record Sasl(ConnectionLogins logins) {
       SaslHandshakeRequestData request, Call call) {
     Session session = call.connection().session();
     var response = new SaslHandshakeResponseData().setMechanisms(MECHANISMS);
-    Mechanism mechanism = mechanism(request.mechanism());
-    if (!session.isEncrypted()) {
+    Mechanism mechanism = mechanism(request.mechanism(), session.host());
+    boolean plaintextAllowed =
+        logins.isSecured() && config.saslPlaintext().contains(call.connection().listener().name());
+    if (!session.isEncrypted() && !plaintextAllowed) {
       String why =
           logins.isSecured()
-              ? "SASL needs TLS: set security.protocol=SASL_SSL"
+              ? "SASL needs TLS: set security.protocol=SASL_SSL, or kafka.sasl-plaintext"
               : "this cluster has no users: set security.protocol=PLAINTEXT";
       refuse(call, AuthenticatedUser.rejection(why));
       // The response has no message, but clients print this list.
@@ -82,12 +85,17 @@ public record Sasl(ConnectionLogins logins) {
     return CompletableFuture.completedFuture(response);
   }
 
-  private @Nullable Mechanism mechanism(String name) {
+  private @Nullable Mechanism mechanism(String name, String host) {
+    ConnectionLogins.Attempt attempt = logins.attempt(host);
     return switch (name) {
-      case "PLAIN" -> (message, sinceNanos) -> byToken(SaslMessages.plain(message));
+      case "PLAIN" ->
+          (message, sinceNanos) -> {
+            SaslMessages.Token shown = SaslMessages.plain(message);
+            return new Mechanism.Step("", attempt.byPlain(shown.name(), shown.token(), sinceNanos));
+          };
       case "OAUTHBEARER" -> (message, sinceNanos) -> byToken(SaslMessages.bearer(message));
-      case "SCRAM-SHA-256" -> new ScramLogin(logins, Scram.SHA_256);
-      case "SCRAM-SHA-512" -> new ScramLogin(logins, Scram.SHA_512);
+      case "SCRAM-SHA-256" -> new ScramLogin(attempt, Scram.SHA_256);
+      case "SCRAM-SHA-512" -> new ScramLogin(attempt, Scram.SHA_512);
       default -> null;
     };
   }

@@ -49,7 +49,7 @@ final class SaslMessages {
 
   /** RFC 4616. */
   static Token plain(String message) {
-    Matcher parts = match(PLAIN, message, "PLAIN needs a user name, and a token as the password");
+    Matcher parts = match(PLAIN, message, "PLAIN needs a user name, and a password or token");
     return new Token(ownName(parts), parts.group("token"));
   }
 

@@ -9,18 +9,19 @@ import java.security.SecureRandom;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
-/** One login by SCRAM (RFC 5802). The first reply does not depend on whether the user exists. */
+/** One login by SCRAM (RFC 5802). The first reply does not show whether the user exists. */
 final class ScramLogin implements Mechanism {
   private static final SecureRandom RANDOM = new SecureRandom();
   private static final int NONCE_BYTES = 24;
 
-  private final ConnectionLogins logins;
+  private final ConnectionLogins.Attempt attempt;
   private final Scram scram;
   private final String ownNonce;
   private volatile @Nullable ScramFirst first;
+  private volatile Scram.@Nullable Challenge sent;
 
-  ScramLogin(ConnectionLogins logins, Scram scram) {
-    this.logins = logins;
+  ScramLogin(ConnectionLogins.Attempt attempt, Scram scram) {
+    this.attempt = attempt;
     this.scram = scram;
     byte[] random = new byte[NONCE_BYTES];
     RANDOM.nextBytes(random);
@@ -30,10 +31,13 @@ final class ScramLogin implements Mechanism {
   @Override
   public Step next(String message, long sinceNanos) {
     ScramFirst begun = first;
-    if (begun == null) {
+    Scram.Challenge challenge = sent;
+    if (begun == null || challenge == null) {
       begun = SaslMessages.scramFirst(message);
+      challenge = attempt.challenge(scram, begun.name());
+      sent = challenge;
       first = begun;
-      return new Step(challenge(begun), null);
+      return new Step(reply(begun, challenge), null);
     }
     ScramFinal last = SaslMessages.scramFinal(message);
     String nonce = begun.nonce() + ownNonce;
@@ -42,15 +46,16 @@ final class ScramLogin implements Mechanism {
         || !(last.nonce().equals(nonce) || last.nonce().equals(begun.nonce() + nonce))) {
       throw AuthenticatedUser.rejection("the final SCRAM message belongs to another login");
     }
-    String covered = String.join(",", begun.bare(), challenge(begun), last.bare());
+    String covered = String.join(",", begun.bare(), reply(begun, challenge), last.bare());
     var proven =
-        logins.byScram(scram, begun.name(), covered, last.proof().toByteArray(), sinceNanos);
+        attempt.byScram(
+            scram, begun.name(), challenge, covered, last.proof().toByteArray(), sinceNanos);
     return new Step("v=" + base64(proven.serverSignature().toByteArray()), proven.login());
   }
 
-  private String challenge(ScramFirst begun) {
-    String salt = base64(Scram.salt(begun.name()));
-    return "r=" + begun.nonce() + ownNonce + ",s=" + salt + ",i=" + Scram.ITERATIONS;
+  private String reply(ScramFirst begun, Scram.Challenge challenge) {
+    String salt = base64(challenge.salt().toByteArray());
+    return "r=" + begun.nonce() + ownNonce + ",s=" + salt + ",i=" + challenge.iterations();
   }
 
   private static String base64(byte[] bytes) {

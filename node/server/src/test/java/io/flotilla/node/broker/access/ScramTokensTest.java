@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
-import io.flotilla.node.security.Scram;
+import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.proto.state.v1.AccessToken;
 import java.security.SecureRandom;
 import java.util.List;
@@ -17,13 +17,14 @@ class ScramTokensTest {
 
   /** SCRAM begins with this HMAC, whose key is the password. */
   private static HashCode firstStep(byte[] password) {
-    return Hashing.hmacSha256(password).hashBytes(Scram.salt("anna"));
+    return Hashing.hmacSha256(password).hashBytes("salt".getBytes(UTF_8));
   }
 
   @Test
   void onlyATokenWithoutScramKeysHasAHashThatEqualsThePassword() {
     AccessToken old = UserTokens.stored(token, 0);
-    AccessToken withScram = UserTokens.storedWithScram("anna", token, 0);
+    AccessToken withScram =
+        UserTokens.storedWithScram(Passwords.of(AccessImage.EMPTY, "anna"), token, 0);
 
     assertThat(firstStep(token.getBytes(UTF_8)))
         .isEqualTo(firstStep(old.getHash().toByteArray()))

@@ -40,26 +40,31 @@ class AclMappingTest {
     "ALLOW Role:ops * READ GROUP LITERAL *, role:ops allow read group:*",
     "ALLOW User:cert:app * WRITE TRANSACTIONAL_ID LITERAL tx, cert:app allow write producer:tx",
     "ALLOW User:ann * DESCRIBE TRANSACTIONAL_ID PREFIXED tx, ann allow describe producer:tx*",
-    "ALLOW User:ann * ALTER_CONFIGS TOPIC LITERAL orders, ann allow alter topic:orders",
-    "ALLOW User:ann * DESCRIBE_CONFIGS CLUSTER LITERAL kafka-cluster, ann allow describe cluster",
+    "ALLOW User:ann * ALTER_CONFIGS TOPIC LITERAL orders, ann allow alter_configs topic:orders",
+    "ALLOW User:A@b * DESCRIBE_CONFIGS TOPIC LITERAL t, A@b allow describe_configs topic:t",
+    "ALLOW User:a * ALTER_CONFIGS CLUSTER LITERAL kafka-cluster, a allow alter_configs cluster",
+    "ALLOW User:a * CLUSTER_ACTION CLUSTER LITERAL kafka-cluster, a allow cluster_action cluster",
+    "ALLOW User:CN=app * READ TOPIC LITERAL t, cert:CN=app allow read topic:t",
   })
   void anAclBecomesARuleThatItsOwnFilterFinds(String text, String expected) {
-    Held held = AclMapping.rule(acl(text)).orElseThrow();
+    Held held = AclMapping.rule(acl(text));
 
     assertThat(
             held.who() + (held.rule().getDeny() ? " deny " : " allow ") + Denials.text(held.rule()))
         .isEqualTo(expected);
     var binding = CreateAclsRequest.aclBinding(acl(text));
     assertThat(AclMapping.matching(held, binding.toFilter())).contains(binding);
+    assertThat(AclMapping.matching(held, AclBindingFilter.ANY)).contains(binding);
     var other = CreateAclsRequest.aclBinding(acl(text).setOperation(AclOperation.DELETE.code()));
     assertThat(AclMapping.matching(held, other.toFilter())).isEmpty();
   }
 
   @ParameterizedTest
   @CsvSource({
-    "ALLOW User:ann * ALTER_CONFIGS CLUSTER LITERAL kafka-cluster, no rule means the same",
-    "ALLOW User:ann * CLUSTER_ACTION CLUSTER LITERAL kafka-cluster, no rule means the same",
-    "DENY User:ann * IDEMPOTENT_WRITE CLUSTER LITERAL kafka-cluster, no rule means the same",
+    "DENY User:ann * IDEMPOTENT_WRITE CLUSTER LITERAL kafka-cluster, could never match",
+    "DENY User:ann * DESCRIBE_CONFIGS TOPIC LITERAL t, could never match",
+    "ALLOW User:CN=* * READ TOPIC LITERAL t, another name",
+    "ALLOW User:file:root * READ TOPIC LITERAL t, another name",
     "ALLOW User:ann * ANY TOPIC LITERAL t, no rule means the same",
     "ALLOW User:ann 10.0.0.1 READ TOPIC LITERAL t, all hosts",
     "ALLOW User:ann * READ TOPIC LITERAL t*, PREFIXED",
@@ -72,13 +77,6 @@ class AclMappingTest {
   })
   void anAclWithoutAnEqualIsRefused(String text, String why) {
     assertThatThrownBy(() -> AclMapping.rule(acl(text))).hasMessageContaining(why);
-  }
-
-  @Test
-  void whatEveryProducerMayNeedsNoRule() {
-    assertThat(
-            AclMapping.rule(acl("ALLOW User:ann * IDEMPOTENT_WRITE CLUSTER LITERAL kafka-cluster")))
-        .isEmpty();
   }
 
   @Test

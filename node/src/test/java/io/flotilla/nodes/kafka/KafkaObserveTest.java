@@ -78,8 +78,7 @@ class KafkaObserveTest {
     assertWrites(cluster.raw(1, billing), 1);
 
     assertThat(cluster.nodes.flotilla("security", "status", "-o", "json"))
-        .contains(
-            "does not use TLS", "has not logged in", "token is wrong", "acl allow billing");
+        .contains("does not use TLS", "has not logged in", "token is wrong", "acl allow billing");
   }
 
   @Test

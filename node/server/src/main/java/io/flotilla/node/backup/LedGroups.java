@@ -178,16 +178,17 @@ final class LedGroups {
   }
 
   CompletableFuture<List<GroupSaved>> saveEvents(RoundStep step) {
-    UploadTime time = new UploadTime(node.time(), SEGMENTS_MAX);
+    long end = node.time().nanos() + SEGMENTS_MAX.toNanos();
     return each(
             step,
             SAVING_MAX,
             rewrites::start, // The next round may follow as soon as the last group is done.
             (one, published) -> {
-              if (time.isLeft()) {
+              long left = end - node.time().nanos();
+              if (left > 0) {
                 one.turn.set(turns.incrementAndGet());
               }
-              return one.backup.saveEvents(step, time::isLeft, time::exclude);
+              return one.backup.saveEvents(step, new UploadTime(node.time(), left));
             })
         .whenComplete((results, fault) -> maintenance.forEach(Maintenance::start));
   }

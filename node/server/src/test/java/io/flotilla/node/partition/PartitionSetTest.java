@@ -288,7 +288,8 @@ class PartitionSetTest extends PartitionSetFixture {
         0,
         0,
         List.of(),
-        0, base.producers(),
+        0,
+        base.producers(),
         BackupState.newBuilder().setRun(1).setRunning(true).build());
   }
 }

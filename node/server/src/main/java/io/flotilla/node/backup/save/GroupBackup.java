@@ -34,7 +34,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -225,10 +224,8 @@ public final class GroupBackup {
   /**
    * Step 2. If the time runs out, the manifest has what was uploaded until then, and the next round
    * continues.
-   *
-   * @param untimed runs work at once, and does not count its time
    */
-  public GroupSaved saveEvents(RoundStep step, BooleanSupplier inTime, Executor untimed) {
+  public GroupSaved saveEvents(RoundStep step, BooleanSupplier inTime) {
     return report(
         saved -> {
           ManifestWriter writer = manifests;
@@ -236,7 +233,7 @@ public final class GroupBackup {
             throw FlotillaException.notLeader("its leader has changed during the round", null);
           }
           try {
-            save(step, writer, inTime, untimed, saved);
+            save(step, writer, inTime, saved);
           } finally {
             endRound();
           }
@@ -244,17 +241,12 @@ public final class GroupBackup {
   }
 
   private void save(
-      RoundStep step,
-      ManifestWriter writer,
-      BooleanSupplier inTime,
-      Executor untimed,
-      GroupSaved.Builder saved) {
+      RoundStep step, ManifestWriter writer, BooleanSupplier inTime, GroupSaved.Builder saved) {
     MetadataImage image = log.image();
     List<PartitionBackup> all = each(backedUp(image), writer);
     try (Snapshot snapshot = pause.remove(step)) {
       begin(all, writer.cycle(), image); // Also proves that the snapshot is a leader's.
-      // Many offsets would otherwise take all the time for events, in each round.
-      untimed.execute(() -> all.forEach(one -> one.noteTransactions(snapshot)));
+      all.forEach(one -> one.noteTransactions(snapshot));
     }
     all.forEach(PartitionBackup::cut);
     saved.setMissedEvents(countMissed(all));

@@ -1,27 +1,25 @@
 package io.flotilla.node.backup.save;
 
+import com.google.common.base.Suppliers;
 import io.flotilla.node.model.Time;
-import java.time.Duration;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
-/** The time in which a node's Raft groups may start uploads of events in one round. Thread-safe. */
-public final class UploadTime {
+/**
+ * Whether a Raft group may still start uploads of events in this round. The time begins with the
+ * first question. Otherwise a long preparation could use it up, in each round again. Thread-safe.
+ */
+public final class UploadTime implements BooleanSupplier {
   private final Time time;
-  private final AtomicLong endNanos;
+  private final Supplier<Long> endNanos;
 
-  public UploadTime(Time time, Duration max) {
+  public UploadTime(Time time, long nanos) {
     this.time = time;
-    this.endNanos = new AtomicLong(time.nanos() + max.toNanos());
+    this.endNanos = Suppliers.memoize(() -> time.nanos() + nanos);
   }
 
-  public boolean isLeft() {
-    return time.nanos() - endNanos.get() < 0;
-  }
-
-  /** Runs work whose time does not count. Work that overlaps gives its time back only once. */
-  public void exclude(Runnable work) {
-    long leftNanos = endNanos.get() - time.nanos();
-    work.run();
-    endNanos.accumulateAndGet(time.nanos() + leftNanos, (a, b) -> a - b < 0 ? b : a);
+  @Override
+  public boolean getAsBoolean() {
+    return endNanos.get() - time.nanos() > 0;
   }
 }

@@ -182,8 +182,7 @@ final class Director implements MetadataLeader {
             backup.noteOffsets(step, before);
           }
           GroupSaved saved =
-              backup.saveEvents(
-                  step, () -> !world.strikes(World.Fault.SLOW_LINE, 3), Runnable::run);
+              backup.saveEvents(step, () -> !world.strikes(World.Fault.SLOW_LINE, 3));
           if (world.has(Mutant.TRIMS_DO_NOT_WAIT) || world.has(Mutant.COMPACTION_DOES_NOT_WAIT)) {
             saved =
                 saved.toBuilder()

@@ -255,9 +255,9 @@ class OverloadedBackupTest {
             .setCheck(true)
             .addAllCheckedTopicIds(List.of(awaitedTopicIds))
             .build();
-    UploadTime time = new UploadTime(world, Duration.ofSeconds(10));
+    UploadTime time = new UploadTime(world, Duration.ofSeconds(10).toNanos());
     backup.noteOffsets(step, newest);
-    GroupSaved saved = backup.saveEvents(step, time::isLeft, time::exclude);
+    GroupSaved saved = backup.saveEvents(step, time);
     newest = saved.getGroup();
     return saved;
   }

@@ -64,6 +64,7 @@ import io.flotilla.node.router.MetadataFeed;
 import io.flotilla.node.router.MetadataImages;
 import io.flotilla.node.router.MetadataObserver;
 import io.flotilla.node.router.MetadataRaftGroup;
+import io.flotilla.node.router.Outages;
 import io.flotilla.node.router.PeerChannels;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.security.NodeSecurity;
@@ -224,7 +225,10 @@ public final class FlotillaNode implements AutoCloseable {
             this::send);
     consumerGroups =
         new GroupCoordinators(
-            coordinators, config.groups().offsetRetention(), MetricsSetup.rebalanceTimes(meters));
+            coordinators,
+            config.groups().offsetRetention(),
+            router.outages()::ms,
+            MetricsSetup.rebalanceTimes(meters));
     var transactions =
         new TransactionCoordinators(
             coordinators,
@@ -388,6 +392,7 @@ public final class FlotillaNode implements AutoCloseable {
     monitor.start(broker.streams()::redirect);
     partitions.start();
     coordinators.start();
+    coordinatorThread.repeat(Outages.CHECK_EVERY, Outages.CHECK_EVERY, router.outages()::check);
     balancer.postponeWhile(consumerGroups::awaitsMember);
     balancer.start();
     cleaner.start(config.topics().cleanupInterval());

@@ -1,7 +1,6 @@
 package io.flotilla.nodes.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.nio.file.Path;
@@ -24,6 +23,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -135,11 +135,7 @@ class KafkaConsumersTest {
           List.of(a, b),
           () -> a.groupMetadata().generationId() == b.groupMetadata().generationId());
       assertThat(revoked).hasSize(2);
-      try (var other =
-          consumer(group, protocol.equals("classic") ? "consumer" : "classic", cluster.servers())) {
-        assertThatThrownBy(() -> pollUntil(List.of(other), () -> false))
-            .hasMessageContaining("protocol");
-      }
+
       var members =
           admin
               .describeConsumerGroups(List.of(group))
@@ -179,5 +175,36 @@ class KafkaConsumersTest {
         .map(one -> one.offset())
         .containsExactly(2L, 2L, 2L, 2L);
     admin.deleteConsumerGroups(List.of(group)).all().get();
+  }
+
+  @Test
+  @Tag("campaign")
+  void aGroupRollsToTheConsumerProtocolAndBack() throws Exception {
+    admin.createTopics(List.of(new NewTopic("roll-t", PARTITIONS, (short) 3))).all().get();
+    List<KafkaConsumer<String, String>> members = new ArrayList<>();
+    try {
+      members.add(consumer("roll", "classic", cluster.servers()));
+      for (String protocol : List.of("classic", "consumer", "consumer", "classic", "classic")) {
+        if (members.size() == 2) {
+          members.remove(0).close();
+        }
+        members.add(consumer("roll", protocol, cluster.servers()));
+        pollUntil(
+            members,
+            () -> {
+              assertThat(members).flatMap(KafkaConsumer::assignment).doesNotHaveDuplicates();
+              return members.stream().allMatch(one -> one.assignment().size() == 2);
+            });
+        int before = read.size();
+        publish("roll-t", before + "-");
+        pollUntil(members, () -> read.size() >= before + PARTITIONS);
+        members.forEach(KafkaConsumer::commitSync);
+      }
+      assertThat(read).doesNotHaveDuplicates();
+      assertThat(cluster.nodes.flotilla(0, "group", "describe", "roll", "-o", "json"))
+          .contains("kafka-classic");
+    } finally {
+      members.forEach(KafkaConsumer::close);
+    }
   }
 }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.model.Coordinators;
+import io.flotilla.node.router.Router;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -19,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.ListGroupsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -199,6 +201,34 @@ class KafkaGroupsTest {
             .containsExactly((long) version, -1L, -1L);
       }
       assertThat(nobody.commit(9, "missing", 1)).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+    }
+  }
+
+  @Test
+  void aFetchClaimsOnlyInTheTopicsOfItsGroup() throws Exception {
+    admin.createTopics(List.of(new NewTopic("unread", 1, (short) 1))).all().get();
+    try (RawMember member = member("scraped")) {
+      assertThat(member.commit(9, "t", 1)).isEqualTo(Errors.NONE);
+      member.join();
+      member.sync();
+      var all =
+          new ListConsumerGroupOffsetsSpec()
+              .topicPartitions(List.of(FIRST, SECOND, new TopicPartition("unread", 0)));
+
+      assertThat(
+              admin
+                  .listConsumerGroupOffsets(Map.of("scraped", all))
+                  .partitionsToOffsetAndMetadata()
+                  .get())
+          .hasSize(3)
+          .containsEntry(FIRST, new OffsetAndMetadata(1));
+
+      Router router = cluster.nodes.router(1);
+      assertThat(List.of("t", "unread"))
+          .map(name -> router.image().existingTopic(name, 0))
+          .map(topic -> router.led(topic.partition(topic.partitionCount() - 1).toLong()))
+          .map(partition -> partition.committedOffsets().generation("scraped") > 0)
+          .containsExactly(true, false);
     }
   }
 

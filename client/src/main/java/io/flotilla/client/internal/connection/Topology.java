@@ -36,7 +36,8 @@ public final class Topology implements AutoCloseable {
   private static final long MOVE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** The cached metadata of a topic. */
-  private record Known(long topicId, int partitions, Map<Integer, Leader> leaders) {}
+  private record Known(
+      long topicId, int partitions, Map<Integer, Leader> leaders, List<Long> raftGroups) {}
 
   private final Servers servers;
   private final Channels channels;
@@ -45,6 +46,7 @@ public final class Topology implements AutoCloseable {
   private final Map<String, Known> topics = new ConcurrentHashMap<>();
   private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
   private volatile Map<Integer, Address> nodes = Map.of();
+  private volatile Set<Long> offlineRaftGroups = Set.of();
   private volatile @Nullable Watcher watcher;
   private volatile boolean closed;
   private volatile boolean doubted; // a node that may lag has contradicted the cache
@@ -97,6 +99,14 @@ public final class Topology implements AutoCloseable {
     return known == null || known.topicId() != topicId ? 0 : known.partitions();
   }
 
+  /** Whether the watched node reports that the partition has had no leader for a while. */
+  public boolean isOffline(String topic, int partition) {
+    Known known = offlineRaftGroups.isEmpty() ? null : topics.get(topic);
+    return known != null
+        && partition < known.raftGroups().size()
+        && offlineRaftGroups.contains(known.raftGroups().get(partition));
+  }
+
   /** Drops the topic's cached metadata, which is stale. */
   public void forget(String name) {
     topics.remove(name);
@@ -110,7 +120,9 @@ public final class Topology implements AutoCloseable {
         leaders.put(partition.getNumber(), leader);
       }
     }
-    Known next = new Known(topic.getTopicId(), topic.getPartitionCount(), leaders);
+    List<Long> raftGroups =
+        topic.getPartitionsList().stream().map(Partition::getRaftGroup).toList();
+    Known next = new Known(topic.getTopicId(), topic.getPartitionCount(), leaders, raftGroups);
     topics.merge(topic.getName(), next, Topology::newer);
   }
 
@@ -142,7 +154,9 @@ public final class Topology implements AutoCloseable {
       return old;
     }
     boolean late = next.topicId() == old.topicId() && next.partitions() < old.partitions();
-    return late ? new Known(next.topicId(), old.partitions(), next.leaders()) : next;
+    return late
+        ? new Known(next.topicId(), old.partitions(), next.leaders(), old.raftGroups())
+        : next;
   }
 
   private static void learn(Map<Integer, Leader> leaders, int partition, Leader leader) {
@@ -302,6 +316,7 @@ public final class Topology implements AutoCloseable {
       change.getTopicsList().forEach(Topology.this::learn);
       change.getDeletedTopicsList().forEach(Topology.this::forget);
       learn(change.getNodesList());
+      offlineRaftGroups = Set.copyOf(change.getOfflineRaftGroupsList());
       listeners.forEach(Runnable::run);
     }
 

@@ -120,7 +120,7 @@ public final class BatchingProducer implements Producer {
             ? given
             : key != null ? Murmur2.partition(key, partitions) : stickyPartition(topic, partitions);
     PartitionQueue queue = context.queue(topic, partition);
-    if (sticks && queue.buffer.avoided()) {
+    if (sticks && isAvoided(queue)) {
       queue = insteadOf(queue, partitions);
     }
     if (!reserve(queue.buffer, cost(bodySize))) {
@@ -142,12 +142,16 @@ public final class BatchingProducer implements Producer {
     return future;
   }
 
+  private boolean isAvoided(PartitionQueue queue) {
+    return queue.buffer.avoided() || context.topology().isOffline(queue.topic, queue.partition);
+  }
+
   /** A partition for events without a key that is not failing; the same one if none is found. */
   private PartitionQueue insteadOf(PartitionQueue failing, int partitions) {
     int first = ThreadLocalRandom.current().nextInt(partitions);
     for (int i = 0; i < Math.min(partitions, PARTITIONS_TRIED_MAX); i++) {
       PartitionQueue other = context.queue(failing.topic, (first + i) % partitions);
-      if (!other.buffer.avoided()) {
+      if (!isAvoided(other)) {
         sticky.put(other.topic, other.partition);
         return other;
       }
@@ -201,6 +205,7 @@ public final class BatchingProducer implements Producer {
   private int stickyPartition(String topic, int partitions) {
     Integer now = sticky.get(topic);
     if (now == null || now >= partitions) {
+      context.topology().follow(); // It tells which partitions are offline.
       now = ThreadLocalRandom.current().nextInt(partitions);
       sticky.put(topic, now);
     }

@@ -22,6 +22,7 @@ public enum KafkaRefusal {
   INVALID_SHARE_SESSION_EPOCH,
   INVALID_TIMESTAMP,
   INVALID_TRANSACTION_TIMEOUT,
+  LEADER_NOT_AVAILABLE,
   MESSAGE_TOO_LARGE,
   NOT_COORDINATOR,
   /** The member is not the caller's to remove, unless the caller may delete the group. */

@@ -160,6 +160,12 @@ public final class OffsetProposer {
         && PendingOffsets.exist(partition.rows(), group);
   }
 
+  /** Commits of lower generations are fenced. Ask before {@link #isPending}. */
+  public long generation(String group) {
+    OffsetState row = OffsetRows.read(view, partition.id(), group);
+    return row == null ? 0 : row.getGeneration();
+  }
+
   /** A consumer group's committed offset; null when it has none. */
   public @Nullable OffsetState get(String group) {
     OffsetState row = OffsetRows.read(view, partition.id(), group);

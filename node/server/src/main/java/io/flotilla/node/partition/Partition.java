@@ -357,6 +357,15 @@ public final class Partition {
 
   /** A linearizable read of the log's end, confirmed by an entry committed after the call. */
   public CompletableFuture<Long> end() {
+    return endAfter(log::barrier);
+  }
+
+  /** Likewise, for frequent readers that can share a confirmation from a moment ago. */
+  public CompletableFuture<Long> recentEnd() {
+    return endAfter(log::recentBarrier);
+  }
+
+  private CompletableFuture<Long> endAfter(Supplier<CompletableFuture<Void>> barrier) {
     if (closed() || !replica.isLeader()) {
       return notLeader();
     }
@@ -364,7 +373,8 @@ public final class Partition {
     if (restoring != null) {
       return CompletableFuture.failedFuture(restoring);
     }
-    return log.barrier()
+    return barrier
+        .get()
         .handle(
             (done, fault) -> {
               if (fault != null) {

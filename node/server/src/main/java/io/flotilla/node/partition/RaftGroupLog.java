@@ -25,6 +25,12 @@ import org.jspecify.annotations.Nullable;
 public final class RaftGroupLog {
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);
 
+  private static final long RECENT_NANOS = Duration.ofMillis(500).toNanos();
+
+  private record Barrier(long beganNanos, CompletableFuture<Void> done) {}
+
+  private volatile @Nullable Barrier recent;
+
   final Replica replica;
   final GroupCommitter committer;
   private final Supplier<MetadataImage> images;
@@ -130,6 +136,22 @@ public final class RaftGroupLog {
   /** Completes once a majority has confirmed this leader, and it has applied all earlier writes. */
   public CompletableFuture<Void> barrier() {
     return committer.barrier();
+  }
+
+  /**
+   * Like {@link #barrier}, but may have begun a moment ago. A new leader's writes since are missed.
+   */
+  CompletableFuture<Void> recentBarrier() {
+    Barrier last = recent;
+    long now = System.nanoTime();
+    if (last == null
+        || now - last.beganNanos > RECENT_NANOS
+        || last.done.isCompletedExceptionally()
+        || !replica.isLeaderReady()) {
+      last = new Barrier(now, barrier());
+      recent = last;
+    }
+    return last.done;
   }
 
   /** How long the last entry took to apply. */

@@ -43,6 +43,7 @@ public final class Router {
   private final MetadataRaftGroup metadataGroup;
   private final NodeChannels channels;
   private final TopicLookup topics = new TopicLookup(this);
+  private final Outages outages = new Outages(this);
   private final MetadataProposer proposer;
   private final MetadataClient metadata;
   private final MetadataLease lease = new MetadataLease(this);
@@ -136,7 +137,7 @@ public final class Router {
 
   /**
    * Whether a partition seems to have no leader. The metadata still names a leader that has failed.
-   * So a node without a replica goes by which nodes report to it.
+   * So unless its replica follows one, this node goes by which nodes report to it.
    */
   public boolean isOffline(PartitionId id) {
     Route route = leaderOf(id);
@@ -144,7 +145,8 @@ public final class Router {
     if (group == null || route instanceof Route.Nowhere) {
       return true;
     }
-    return raft.replica(group.group()) == null
+    Replica replica = raft.replica(group.group());
+    return (replica == null || replica.status().leaderPeer().isEmpty())
         && (isSilent(route.nodeId(nodeId))
             || 2 * group.nodeIds().stream().filter(this::isSilent).count()
                 > group.nodeIds().size());
@@ -287,6 +289,10 @@ public final class Router {
 
   public EpochFence epochFence() {
     return epochFence;
+  }
+
+  public Outages outages() {
+    return outages;
   }
 
   public TopicLookup topics() {

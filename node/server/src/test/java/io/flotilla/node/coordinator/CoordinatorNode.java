@@ -27,6 +27,7 @@ import io.flotilla.proto.state.v1.RaftGroupOutcome;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -49,6 +50,7 @@ public final class CoordinatorNode {
           List.of());
 
   public final ManualThread thread = new ManualThread();
+  public final Map<Long, Long> outageMs = new HashMap<>(); // by partition
   public final CoordinatorRuntime runtime;
   public final GroupCoordinators groups;
   private final Store store;
@@ -63,7 +65,12 @@ public final class CoordinatorNode {
     this.store = store;
     var time = new GroupTime(new TrustedTime(1, thread, Map::of), thread);
     runtime = new CoordinatorRuntime(thread, time, () -> 0, metadata, logs, sender);
-    groups = new GroupCoordinators(runtime, Duration.ofDays(7), (duration, unit) -> {});
+    groups =
+        new GroupCoordinators(
+            runtime,
+            Duration.ofDays(7),
+            id -> outageMs.getOrDefault(id.toLong(), 0L),
+            (duration, unit) -> {});
   }
 
   /** Loads the state machines from the store. The node must not lead yet. */

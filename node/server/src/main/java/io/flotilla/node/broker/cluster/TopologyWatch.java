@@ -99,6 +99,7 @@ final class TopologyWatch extends StreamCall<WatchTopologyResponse> {
     WatchTopologyResponse.Builder response =
         WatchTopologyResponse.newBuilder()
             .setRevision(image.revision())
+            .addAllOfflineRaftGroups(router.outages().raftGroups())
             .addAllNodes(Descriptions.nodes(image));
     Set<Long> moved =
         image.groups().values().stream()

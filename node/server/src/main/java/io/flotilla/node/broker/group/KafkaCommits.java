@@ -160,7 +160,7 @@ record KafkaCommits(
             });
   }
 
-  private static List<OffsetUpdate> updates(
+  private List<OffsetUpdate> updates(
       Commit commit, List<PartitionId> ids, KafkaCallResponse permit, CommitOrder order) {
     List<OffsetUpdate> updates = new ArrayList<>();
     for (int i = 0; i < ids.size(); i++) {
@@ -174,8 +174,14 @@ record KafkaCommits(
           .setOrder(order);
       if (command.getGeneration() == 0) {
         // Java's consumer would retry STALE_MEMBER_EPOCH for minutes, and take no new partitions.
-        commit.parts.failures.put(
-            id, KafkaRefusal.UNKNOWN_MEMBER_ID.because("another member has the partition"));
+        // A classic one would give up its member id after UNKNOWN_MEMBER_ID.
+        KafkaRefusal refusal =
+            permit.getGroup().getClassic()
+                ? KafkaRefusal.REBALANCE_IN_PROGRESS
+                : KafkaRefusal.UNKNOWN_MEMBER_ID;
+        commit.parts.failures.put(id, refusal.because("the member has lost the partition"));
+      } else if (router.outages().ms(id) > 0) {
+        commit.parts.failures.put(id, OffsetParts.offline());
       } else {
         updates.add(new OffsetUpdate(id, command.build(), null));
       }

@@ -9,6 +9,7 @@ import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.KafkaRefusal;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
@@ -21,10 +22,13 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -33,11 +37,12 @@ import org.jspecify.annotations.Nullable;
 /** Reads committed offsets for Kafka clients. Thread-safe; non-blocking. */
 record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets) {
   /**
-   * Claims the partitions first, so that no commit of an earlier owner can arrive afterwards. Fails
-   * as a whole if an offset cannot be read: "no offset" would make the consumer skip events.
+   * Returns only offsets that were read after their partition's claim, so that no commit of an
+   * earlier owner can arrive afterwards. Fails as a whole if an offset cannot be read: Java's admin
+   * client drops a partition with an error, and "no offset" would make a consumer skip events.
    */
   CompletableFuture<List<Offset>> fetch(
-      String group, List<Offset> wanted, boolean forward, RequestContext context) {
+      String group, List<Offset> wanted, boolean stable, boolean forward, RequestContext context) {
     calls.leader(group, forward);
     return OffsetParts.find(router, wanted, Operation.OPERATION_DESCRIBE, context)
         .thenCompose(
@@ -50,10 +55,31 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets) {
               return calls
                   .call(request, forward, context)
                   .thenCompose(
-                      known ->
-                          claim(group, claimed, known, context)
-                              .thenCompose(done -> read(group, known, parts, context)));
+                      known -> {
+                        List<PartitionId> ids = mayHaveOffsets(known, parts);
+                        if (ids.stream().anyMatch(id -> router.outages().ms(id) > 0)) {
+                          throw OffsetParts.offline();
+                        }
+                        return read(request(group, known, stable), ids, parts, context)
+                            .thenCompose(stored -> claim(group, claimed, known, stored, context))
+                            .thenCompose(
+                                changed ->
+                                    read(request(group, known, true), changed, parts, context));
+                      })
+                  .thenApply(done -> parts.results());
             });
+  }
+
+  /**
+   * A group records a topic before its first commit there. Monitors ask each group for all topics,
+   * and the coordinator's answer settles most of them. A restore may still add offsets.
+   */
+  private static List<PartitionId> mayHaveOffsets(KafkaCallResponse known, OffsetParts parts) {
+    Set<Integer> topicIds = new HashSet<>(known.getTopicIdsList());
+    parts.topics.values().stream()
+        .filter(topic -> !known.getListsAllTopics() || topic.isRestoring())
+        .forEach(topic -> topicIds.add(topic.topicId()));
+    return parts.ids().stream().filter(id -> topicIds.contains(id.topicId())).toList();
   }
 
   /** A caller that could not commit there is no member, and changes nothing. */
@@ -70,11 +96,18 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets) {
         : List.of();
   }
 
-  private CompletableFuture<Void> claim(
-      String group, List<PartitionId> ids, KafkaCallResponse known, RequestContext context) {
+  /** Claims the partitions that have stored a lower generation, and returns them. */
+  private CompletableFuture<List<PartitionId>> claim(
+      String group,
+      List<PartitionId> ids,
+      KafkaCallResponse known,
+      Map<PartitionId, Long> stored,
+      RequestContext context) {
+    Set<Integer> recorded = new HashSet<>(known.getTopicIdsList());
     List<OffsetUpdate> claims = new ArrayList<>();
     for (int i = 0; i < known.getGenerationsCount(); i++) {
-      if (known.getGenerations(i) > 0) {
+      if (recorded.contains(ids.get(i).topicId())
+          && known.getGenerations(i) > stored.getOrDefault(ids.get(i), 0L)) {
         var fence = ClaimOffset.newBuilder().setFenceOnly(true);
         claims.add(
             new OffsetUpdate(
@@ -82,15 +115,16 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets) {
       }
     }
     return OffsetParts.inSteps(
-        claims,
-        context,
-        some ->
-            offsets
-                .updateAll(some, context.asking(OffsetParts.ANSWER_MAX))
-                .thenAccept(
-                    results ->
-                        some.forEach(
-                            one -> requireAnswer(OffsetParts.failure(results.get(one.id()))))));
+            claims,
+            context,
+            some ->
+                offsets
+                    .updateAll(some, context.asking(OffsetParts.ANSWER_MAX))
+                    .thenAccept(
+                        results ->
+                            some.forEach(
+                                one -> requireAnswer(OffsetParts.failure(results.get(one.id()))))))
+        .thenApply(done -> Lists.transform(claims, OffsetUpdate::id));
   }
 
   /** After any other error no earlier owner can commit either. */
@@ -102,7 +136,8 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets) {
   }
 
   /** All committed offsets in the topics that the caller may describe. */
-  CompletableFuture<List<Offset>> fetchAll(String group, boolean forward, RequestContext context) {
+  CompletableFuture<List<Offset>> fetchAll(
+      String group, boolean stable, boolean forward, RequestContext context) {
     KafkaCallRequest.Builder request =
         KafkaCallRequest.newBuilder().setGroup(group).setFetch(KafkaOffsets.getDefaultInstance());
     return calls
@@ -116,7 +151,11 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets) {
                       image -> known.getListsAllTopics() && newest < image.nextTopicId(),
                       context.account())
                   .thenCompose(
-                      image -> read(group, known, candidates(known, image, context), context));
+                      image ->
+                          readOnline(
+                              request(group, known, stable),
+                              candidates(known, image, context),
+                              context));
             })
         .thenApply(
             all ->
@@ -137,7 +176,8 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets) {
         context.account().reserve(topic.partitionCount() * 128L);
         parts.topics.put(topic.name(), topic);
         IntStream.range(0, topic.partitionCount())
-            .forEach(i -> parts.wanted.add(new Offset(topic.name(), i, null, null)));
+            .forEach(
+                i -> parts.wanted.add(new Offset(topic.name(), topic.topicId(), i, null, null)));
       }
     }
     return parts;
@@ -151,27 +191,51 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets) {
     return !topic.isRestoring() || topic.restoring().getReadable();
   }
 
-  private CompletableFuture<List<Offset>> read(
-      String group, KafkaCallResponse known, OffsetParts parts, RequestContext context) {
-    ReadOffsetsRequest request =
-        ReadOffsetsRequest.newBuilder()
-            .setGroup(group)
-            .setBornGeneration(known.getBornGeneration())
-            .setLinearizable(true)
-            .build();
+  /** In a list of all offsets, an offline partition has its own error. */
+  private CompletableFuture<List<Offset>> readOnline(
+      ReadOffsetsRequest request, OffsetParts parts, RequestContext context) {
+    Map<Boolean, List<PartitionId>> byOutage =
+        parts.ids().stream().collect(Collectors.partitioningBy(id -> router.outages().ms(id) > 0));
+    byOutage
+        .getOrDefault(true, List.of())
+        .forEach(
+            id ->
+                parts.failures.put(id, KafkaRefusal.LEADER_NOT_AVAILABLE.because("it is offline")));
+    return read(request, byOutage.getOrDefault(false, List.of()), parts, context)
+        .thenApply(done -> parts.results());
+  }
+
+  private static ReadOffsetsRequest request(String group, KafkaCallResponse known, boolean stable) {
+    return ReadOffsetsRequest.newBuilder()
+        .setGroup(group)
+        .setBornGeneration(known.getBornGeneration())
+        .setLinearizable(true)
+        .setRecent(!stable)
+        .build();
+  }
+
+  /** Puts the offsets into the parts. Returns the generations that the partitions have stored. */
+  private CompletableFuture<Map<PartitionId, Long>> read(
+      ReadOffsetsRequest request,
+      List<PartitionId> ids,
+      OffsetParts parts,
+      RequestContext context) {
+
+    Map<PartitionId, Long> stored = new ConcurrentHashMap<>();
     return OffsetParts.inSteps(
-            parts.ids(),
+            ids,
             context,
             some ->
                 offsets
                     .read(request, some, context.asking(OffsetParts.ANSWER_MAX))
                     .thenAccept(
                         snapshots ->
-                            some.forEach(id -> take(id, snapshots.get(id), parts, context))))
-        .thenApply(done -> parts.results());
+                            some.forEach(
+                                id -> stored.put(id, take(id, snapshots.get(id), parts, context)))))
+        .thenApply(done -> stored);
   }
 
-  private static void take(
+  private static long take(
       PartitionId id,
       @Nullable OffsetSnapshot snapshot,
       OffsetParts parts,
@@ -183,6 +247,8 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets) {
         && snapshot.getFailure().getReason() != ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND) {
       throw OffsetParts.passing(StatusMapper.fromFailure(snapshot.getFailure()));
     }
+    parts.failures.remove(id);
+    parts.found.remove(id);
     if (snapshot.getPending()) {
       parts.failures.put(
           id,
@@ -193,5 +259,6 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets) {
       context.account().reserve(3L * snapshot.getSerializedSize());
       parts.found.put(id, GroupLag.state(snapshot));
     }
+    return snapshot.getGeneration();
   }
 }

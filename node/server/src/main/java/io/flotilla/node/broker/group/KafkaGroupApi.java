@@ -49,14 +49,22 @@ public final class KafkaGroupApi {
   /**
    * A committed offset, or one to commit.
    *
+   * @param topic its name; if a request has a topic id, any text that stands for that
+   * @param topicId 0 = the name counts; negative = an id of another cluster
    * @param state null if there is none
    * @param failure TRANSACTION_PENDING after a read if a transaction may still replace the state
    */
   public record Offset(
       String topic,
+      int topicId,
       int partition,
       @Nullable OffsetState state,
-      @Nullable FlotillaException failure) {}
+      @Nullable FlotillaException failure) {
+
+    public Offset with(@Nullable OffsetState found, @Nullable FlotillaException why) {
+      return new Offset(topic, topicId, partition, found, why);
+    }
+  }
 
   /**
    * A group, without the topics that the caller may not describe. The bytes of the classic protocol
@@ -175,17 +183,22 @@ public final class KafkaGroupApi {
    * Reads committed offsets, with all commits that were acknowledged before.
    *
    * @param wanted null for all that exist
+   * @param stable false allows an older offset from a leader that was replaced a moment ago
    */
   public CompletableFuture<List<Offset>> fetchKafkaOffsets(
-      Admission call, String group, @Nullable List<Offset> wanted, boolean forward) {
+      Admission call,
+      String group,
+      @Nullable List<Offset> wanted,
+      boolean stable,
+      boolean forward) {
     return serve(
         call,
         Operation.OPERATION_DESCRIBE,
         group,
         context ->
             wanted == null
-                ? offsets.fetchAll(group, forward, context)
-                : offsets.fetch(group, wanted, forward, context));
+                ? offsets.fetchAll(group, stable, forward, context)
+                : offsets.fetch(group, wanted, stable, forward, context));
   }
 
   /** Deletes offsets in the request's topic. Returns those of the partitions that do not exist. */

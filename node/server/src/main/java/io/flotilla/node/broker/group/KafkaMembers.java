@@ -47,12 +47,24 @@ record KafkaMembers(Router router, KafkaCalls calls, TopicRegexes regexes) {
       }
       case SYNC ->
           knowTopics(request.getSync(), context)
-              .thenCompose(known -> calls.call(request, forward, context));
+              .thenCompose(known -> calls.call(request, forward, context))
+              .thenApply(synced -> visible(synced, context.caller()));
       case HEARTBEAT, LEAVE -> calls.call(request, forward, context.asking(ANSWER_MAX));
       case CONSUMER_HEARTBEAT -> consumerHeartbeat(request, forward, context.asking(ANSWER_MAX));
       default ->
           throw new IllegalArgumentException(request.getCallCase() + " is not a member's call");
     };
+  }
+
+  /** A classic member may subscribe to any name, but must not learn of a hidden topic. */
+  private static KafkaCallResponse visible(KafkaCallResponse synced, Caller caller) {
+    KafkaCallResponse.Builder shown = synced.toBuilder().clearPartitions();
+    synced.getPartitionsList().stream()
+        .filter(
+            some ->
+                caller.may(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, some.getTopic()))
+        .forEach(shown::addPartitions);
+    return shown.build();
   }
 
   private static void check(KafkaJoin.Builder join, RequestContext context) {

@@ -131,7 +131,7 @@ public record LeaderOffsetCalls(Router router, Time time) {
     }
     CompletableFuture<Long> end =
         request.getLinearizable()
-            ? partition.end()
+            ? confirmedEnd(partition, request)
             : CompletableFuture.completedFuture(partition.bounds().end());
     return context.compute(
         end,
@@ -141,6 +141,16 @@ public record LeaderOffsetCalls(Router router, Time time) {
                 : request.getOpenProducers()
                     ? openProducers(partition)
                     : snapshot(partition, request, at));
+  }
+
+  /** "No offset" always gets a confirmation of its own. */
+  private static CompletableFuture<Long> confirmedEnd(
+      Partition partition, ReadOffsetsRequest request) {
+    OffsetState row =
+        request.getRecent() ? partition.committedOffsets().get(request.getGroup()) : null;
+    return row != null && row.getGeneration() >= request.getBornGeneration()
+        ? partition.recentEnd()
+        : partition.end();
   }
 
   private static OffsetSnapshot openProducers(Partition partition) {
@@ -178,6 +188,10 @@ public record LeaderOffsetCalls(Router router, Time time) {
             .setEndOffset(end)
             .setAbortedAtEnd(Math.max(0, end - partition.committedOffsets().lagEnd()))
             .setHeldAtEnd(Math.max(0, end - partition.bounds().stable()))
+            .setGeneration(
+                request.getLinearizable()
+                    ? partition.committedOffsets().generation(request.getGroup())
+                    : 0)
             .setPending(partition.committedOffsets().isPending(request.getGroup()))
             .setNowUnixMs(time.unixMs());
     if (snapshot.getPending() && request.getRequireStable()) {

@@ -65,9 +65,10 @@ final class OffsetParts {
     for (Offset one : wanted) {
       PartitionId id = id(one);
       FlotillaException failure =
-          id == null ? topicFailures.getOrDefault(one.topic(), missing()) : failures.get(id);
-      results.add(
-          new Offset(one.topic(), one.partition(), id == null ? null : found.get(id), failure));
+          id == null
+              ? Objects.requireNonNullElseGet(topicFailures.get(one.topic()), OffsetParts::missing)
+              : failures.get(id);
+      results.add(one.with(id == null ? null : found.get(id), failure));
     }
     return results;
   }
@@ -81,24 +82,52 @@ final class OffsetParts {
   static CompletableFuture<OffsetParts> find(
       Router router, List<Offset> wanted, Operation operation, RequestContext context) {
     OffsetParts parts = new OffsetParts(wanted);
-    Map<String, Integer> highest = new HashMap<>();
-    wanted.forEach(one -> highest.merge(one.topic(), Math.max(0, one.partition()), Math::max));
+    Map<String, Offset> highest = new HashMap<>();
+    wanted.forEach(
+        one -> highest.merge(one.topic(), one, (a, b) -> a.partition() > b.partition() ? a : b));
     List<CompletableFuture<Object>> lookups = new ArrayList<>();
-    highest.forEach(
-        (name, partition) ->
-            lookups.add(
-                CompletableFuture.completedFuture(name)
-                    .thenAccept(
-                        same -> context.caller().require(operation, Resource.RESOURCE_TOPIC, name))
-                    .thenCompose(
-                        allowed -> router.topics().find(name, 0, partition, context.account()))
-                    .handle(
-                        (topic, fault) ->
-                            fault == null
-                                ? parts.topics.put(name, topic)
-                                : parts.topicFailures.put(
-                                    name, ofTopic(StatusMapper.rejection(fault))))));
+    for (Offset one : highest.values()) {
+      lookups.add(
+          nameOf(router, one, context)
+              .thenCompose(
+                  name -> {
+                    context.caller().require(operation, Resource.RESOURCE_TOPIC, name);
+                    return router
+                        .topics()
+                        .find(name, one.topicId(), Math.max(0, one.partition()), context.account());
+                  })
+              .handle(
+                  (topic, fault) ->
+                      fault == null
+                          ? parts.topics.put(one.topic(), topic)
+                          : parts.topicFailures.put(
+                              one.topic(), ofTopic(StatusMapper.rejection(fault)))));
+    }
     return PeerCalls.all(lookups).thenApply(done -> parts);
+  }
+
+  private static CompletableFuture<String> nameOf(
+      Router router, Offset one, RequestContext context) {
+    if (one.topicId() == 0) {
+      return CompletableFuture.completedFuture(one.topic());
+    }
+    return router
+        .topics()
+        .showing(image -> one.topicId() < image.nextTopicId(), context.account())
+        .thenApply(
+            image -> {
+              TopicInfo topic = image.topic(one.topicId());
+              if (topic == null) {
+                throw new FlotillaException(
+                    ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION, "no topic has this id");
+              }
+              return topic.name();
+            });
+  }
+
+  /** Waiting for such a partition would only hold up the connection's other requests. */
+  static FlotillaException offline() {
+    return KafkaRefusal.COORDINATOR_LOAD_IN_PROGRESS.because("a partition is offline");
   }
 
   private static FlotillaException ofTopic(FlotillaException why) {

@@ -30,13 +30,13 @@ import io.flotilla.proto.v1.PublishAtomicRequest;
 import io.flotilla.proto.v1.TopicEvents;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * The commands of an atomic publish: a batch for each partition, and the offsets. All are checked
@@ -140,19 +140,21 @@ final class AtomicWrites {
 
   private Map<PartitionId, Share> distribute() {
     Map<PartitionId, Share> shares = new LinkedHashMap<>();
-    int keyless = ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
+    Map<String, Integer> chosen = new HashMap<>(); // by topic
     for (int i = 0; i < request.getTopicsCount(); i++) {
       int index = i;
       TopicEvents some = request.getTopics(i);
       TopicInfo topic = topic(some.getTopic(), some.getTopicId());
       int count = topic.partitionCount();
+      int keyless =
+          chosen.computeIfAbsent(topic.name(), any -> PublishCall.anyOnline(node.router(), topic));
       PublishChecks.keys(topic, some.getEventsList());
       for (Event event : some.getEventsList()) {
         topic.requireFits(event.getSerializedSize());
         int partition =
             some.hasPartition()
                 ? some.getPartition()
-                : PublishCall.partitionOf(event, count, keyless % count);
+                : PublishCall.partitionOf(event, count, keyless);
         shares
             .computeIfAbsent(
                 topic.partition(partition),

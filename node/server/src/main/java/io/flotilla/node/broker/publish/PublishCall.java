@@ -45,6 +45,8 @@ final class PublishCall {
    */
   private static final long SPREAD = 0x9E3779B97F4A7C15L;
 
+  private static final int PARTITIONS_TRIED_MAX = 64;
+
   private final BatchAppend.Sender sender;
   private final PublishProxies proxies;
   private final Router router;
@@ -119,6 +121,16 @@ final class PublishCall {
     return all.thenApply(done -> responseFor(topic, placed, running));
   }
 
+  /** A random partition for events without a key. It has a leader, if one of a few tries does. */
+  static int anyOnline(Router router, TopicInfo topic) {
+    for (int tries = 1; ; tries++) {
+      int partition = ThreadLocalRandom.current().nextInt(topic.partitionCount());
+      if (tries == PARTITIONS_TRIED_MAX || !router.isOffline(topic.partition(partition))) {
+        return partition;
+      }
+    }
+  }
+
   static int partitionOf(Event event, int count, int keyless) {
     return event.hasKey() ? Murmur2.partition(event.getKey().toByteArray(), count) : keyless;
   }
@@ -136,7 +148,7 @@ final class PublishCall {
                 Long.hashCode(
                     (request.getProducer().getProducerId() + request.getFirstSequence()) * SPREAD),
                 count)
-            : ThreadLocalRandom.current().nextInt(count);
+            : anyOnline(router, topic);
     for (int i = 0; i < placed.length; i++) {
       Event event = events.get(i);
       placed[i] =

@@ -1,8 +1,13 @@
 package io.flotilla.node.coordinator.group;
 
+import static io.flotilla.node.coordinator.group.LiveGroup.rebalancing;
+
+import com.google.common.collect.Lists;
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.KafkaRefusal;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.internal.v1.KafkaAssignment;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
 import io.flotilla.proto.internal.v1.KafkaJoin;
@@ -11,10 +16,10 @@ import io.flotilla.proto.state.v1.KafkaGroup;
 import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +40,12 @@ final class ClassicGroup implements LiveGroup {
   /** Members often start together, so a round waits this long after a new one. */
   static final long GATHER_MS = 200;
 
+  /** The clients' own assignors. Their members take any list of partitions. */
+  private static final Set<String> STANDARD =
+      Set.of("range", "roundrobin", "sticky", "cooperative-sticky", "RoundRobinAssigner");
+
+  private static final long CHECK_WITHHELD_MS = 1_000;
+
   private enum Phase {
     STABLE,
     PREPARING,
@@ -53,6 +64,7 @@ final class ClassicGroup implements LiveGroup {
   private long gatherEndMs = Long.MIN_VALUE;
   private boolean assigned; // The leader has sent this round's assignments.
   private boolean roundDue;
+  private boolean withholdsMore; // than the round before
   private boolean joinsOverdue; // The rebalance waits for no more joins.
 
   /**
@@ -74,10 +86,9 @@ final class ClassicGroup implements LiveGroup {
     }
   }
 
-  /**
-   * @param newId the id for a member that has none in this group; otherwise null
-   */
-  CompletableFuture<KafkaCallResponse> join(KafkaCallRequest request, @Nullable String newId) {
+  @Override
+  public CompletableFuture<KafkaCallResponse> join(
+      KafkaCallRequest request, @Nullable String newId) {
     KafkaJoin join = request.getJoin();
     ClassicMember before = newId == null ? sender(request) : members.ofInstance(request);
     ClassicMember member = ClassicMember.joining(shard, request, newId, before);
@@ -148,14 +159,15 @@ final class ClassicGroup implements LiveGroup {
     return member.id().equals(round.getLeaderId());
   }
 
-  CompletableFuture<KafkaCallResponse> sync(KafkaCallRequest request) {
+  @Override
+  public CompletableFuture<KafkaCallResponse> sync(KafkaCallRequest request) {
     ClassicMember member = current(request);
+    requireNot(Phase.PREPARING);
     KafkaSync sync = request.getSync();
     if (!List.of("", round.getProtocolType()).contains(sync.getProtocolType())
         || !List.of("", round.getProtocol()).contains(sync.getProtocol())) {
       throw KafkaRefusal.INCONSISTENT_GROUP_PROTOCOL.because("the group chose another protocol");
     }
-    requireNot(Phase.PREPARING);
     if (phase == Phase.STABLE) {
       return CompletableFuture.completedFuture(member.synced(round.build()));
     }
@@ -164,14 +176,61 @@ final class ClassicGroup implements LiveGroup {
     member.syncing = response;
     // Assignments are charged as part of the waiting request, until they are proposed.
     if (leads(member) && (!assigned || roundDue)) {
-      members.assign(sync.getAssignmentsList());
+      assign(sync.getAssignmentsList());
       assigned = true;
       roundDue = true;
     }
     return response;
   }
 
-  void heartbeat(KafkaCallRequest request) {
+  private void assign(List<KafkaAssignment> assignments) {
+    members.assign(assignments);
+    boolean standard = STANDARD.contains(round.getProtocol());
+    round.setConvertible(
+        members.all().stream().noneMatch(one -> one.row.getKafka().getOpaque())
+            && (standard || assignments.stream().allMatch(KafkaAssignment::getPlain)));
+    List<Long> offline =
+        !mayWithhold()
+            ? List.of()
+            : members.all().stream()
+                .flatMap(one -> ConsumerProtocolGroup.target(one.row).stream())
+                .filter(shard::isOffline)
+                .map(PartitionId::toLong)
+                .toList();
+    withholdsMore = !Set.copyOf(round.getWithheldList()).containsAll(offline);
+    round.clearWithheld().addAllWithheld(offline);
+  }
+
+  private boolean mayWithhold() {
+    return round.getConvertible() && STANDARD.contains(round.getProtocol());
+  }
+
+  @Override
+  public void withhold(MemberState row, List<PartitionId> offline) {
+    if (phase == Phase.STABLE
+        && mayWithhold()
+        && !Set.copyOf(round.getWithheldList())
+            .containsAll(Lists.transform(offline, PartitionId::toLong))) {
+      prepare();
+      wake.run();
+    }
+  }
+
+  /** Ends this round, because a member of the consumer protocol joins. Throws if it cannot. */
+  void convert() {
+    GroupImage image = shard.image(name);
+    if (image == null || image.members().isEmpty() || !writes.isIdle()) {
+      throw KafkaRefusal.COORDINATOR_LOAD_IN_PROGRESS.because(
+          "classic members are joining or leaving");
+    }
+    if (!image.state().getKafka().getConvertible()) {
+      throw LiveGroup.otherProtocol(name);
+    }
+    abandon(LiveGroup.changingProtocol());
+  }
+
+  @Override
+  public void heartbeat(KafkaCallRequest request) {
     current(request);
     requireNot(Phase.PREPARING);
   }
@@ -181,8 +240,15 @@ final class ClassicGroup implements LiveGroup {
   public List<Long> commit(KafkaCallRequest request, GroupImage stored) {
     current(request);
     requireNot(Phase.COMPLETING);
-    return Collections.nCopies(
-        request.getCommit().getPartitionIdsCount(), stored.state().getGeneration());
+    // A member that gives up an offline partition would retry, and hold up the rebalance.
+    boolean revoking = mayWithhold() && (phase == Phase.PREPARING || withholdsMore);
+    return request.getCommit().getPartitionIdsList().stream()
+        .map(
+            id ->
+                revoking && shard.isOffline(PartitionId.of(id))
+                    ? 0
+                    : stored.state().getGeneration())
+        .toList();
   }
 
   CompletableFuture<KafkaCallResponse> leave(KafkaCallRequest request) {
@@ -222,10 +288,6 @@ final class ClassicGroup implements LiveGroup {
     }
   }
 
-  private static FlotillaException rebalancing() {
-    return KafkaRefusal.REBALANCE_IN_PROGRESS.because("the group is rebalancing");
-  }
-
   /** Begins a rebalance, unless one is being prepared. */
   private void prepare() {
     if (phase != Phase.PREPARING) {
@@ -263,8 +325,12 @@ final class ClassicGroup implements LiveGroup {
   public long advance() {
     GroupImage image = shard.image(name);
     if (image != null && !image.members().isEmpty() && !image.state().getKafka().getClassic()) {
-      abandon(LiveGroup.otherProtocol(name)); // Others were first.
+      abandon(LiveGroup.changingProtocol()); // Others were first.
       return Long.MAX_VALUE;
+    }
+    if (phase == Phase.STABLE
+        && !round.getWithheldList().stream().map(PartitionId::of).allMatch(shard::isOffline)) {
+      prepare();
     }
     long now = shard.nowMs();
     boolean late = phase != Phase.STABLE && now >= phaseMs + members.rebalanceTimeoutMs();
@@ -321,9 +387,10 @@ final class ClassicGroup implements LiveGroup {
 
   private long nextMs(long now) {
     long phaseEnd = phase == Phase.STABLE ? now : phaseMs + members.rebalanceTimeoutMs();
+    long checkMs = round.getWithheldCount() == 0 ? now : now + CHECK_WITHHELD_MS;
     return LongStream.concat(
             members.all().stream().mapToLong(ClassicMember::expiresMs),
-            LongStream.of(phaseEnd, gatherEndMs, writes.retryMs))
+            LongStream.of(phaseEnd, checkMs, gatherEndMs, writes.retryMs))
         .filter(ms -> ms > now)
         .min()
         .orElse(Long.MAX_VALUE);

@@ -1,14 +1,12 @@
 package io.flotilla.node.coordinator.group;
 
 import com.google.common.collect.ImmutableSet;
-import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Owners;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.KafkaAssignment;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
-import io.flotilla.proto.internal.v1.KafkaPartitions;
 import io.flotilla.proto.state.v1.KafkaGroup;
 import io.flotilla.proto.state.v1.KafkaProtocol;
 import io.flotilla.proto.state.v1.MemberState;
@@ -16,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -85,6 +84,13 @@ final class ClassicMember {
   KafkaCallResponse synced(KafkaGroup round) {
     KafkaCallResponse.Builder response = KafkaCallResponse.newBuilder().setGroup(round);
     response.getMemberBuilder().setAssignment(row.getKafka().getAssignment());
+    Set<PartitionId> told = new TreeSet<>(ConsumerProtocolGroup.target(row));
+    round.getWithheldList().forEach(id -> told.remove(PartitionId.of(id)));
+    if (told.size() < row.getTargetCount()) {
+      response
+          .setListsAssigned(true)
+          .addAllPartitions(Subscriptions.byName(shard.metadata(), told));
+    }
     return response.build();
   }
 
@@ -166,15 +172,9 @@ final class ClassicMember {
   void assign(KafkaAssignment assignment, Set<PartitionId> taken) {
     MemberState.Builder next = row.toBuilder().clearOwned().clearTarget();
     next.getKafkaBuilder().setAssignment(assignment.getAssignment());
-    for (KafkaPartitions some : assignment.getTopicsList()) {
-      TopicInfo topic = shard.metadata().topic(some.getTopic());
-      for (int partition : some.getPartitionsList()) {
-        if (topic != null
-            && partition >= 0
-            && partition < topic.partitionCount()
-            && taken.add(topic.partition(partition))) {
-          next.addTargetBuilder().setTopicId(topic.topicId()).setPartition(partition);
-        }
+    for (PartitionId id : Subscriptions.existing(shard.metadata(), assignment.getTopicsList())) {
+      if (taken.add(id)) {
+        next.addTargetBuilder().setTopicId(id.topicId()).setPartition(id.partition());
       }
     }
     row = next.build();

@@ -5,6 +5,7 @@ import io.flotilla.node.core.group.GroupLimits;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaConsumerHeartbeat;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
@@ -71,6 +72,12 @@ final class ConsumerJoins {
               warn(String.valueOf(why.getMessage()));
               return ConsumerGroupOutcome.getDefaultInstance();
             });
+  }
+
+  CompletableFuture<?> joinClassic(MemberState row, Set<PartitionId> owned) {
+    JoinMember.Builder join = unchanged(row).setSessionTimeoutMs(row.getSessionTimeoutMs());
+    owned.forEach(id -> join.addOwned(id.toLong()));
+    return propose(join);
   }
 
   CompletableFuture<?> pause(MemberState row) {

@@ -2,6 +2,7 @@ package io.flotilla.node.coordinator.group;
 
 import com.google.common.collect.Sets;
 import io.flotilla.node.core.group.GroupImage;
+import io.flotilla.node.core.group.MixedGroups;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.KafkaRefusal;
 import io.flotilla.node.model.Owners;
@@ -9,6 +10,7 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
 import io.flotilla.proto.internal.v1.KafkaConsumerHeartbeat;
+import io.flotilla.proto.internal.v1.KafkaPartitions;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.KafkaGroup;
 import io.flotilla.proto.state.v1.MemberState;
@@ -32,7 +34,10 @@ import org.slf4j.LoggerFactory;
 /**
  * A group of Kafka's consumer protocol (KIP-848). The state machine assigns, as for gRPC members.
  * This class turns heartbeats into its commands, and keeps the sessions. Each member is told the
- * group's epoch, and may present any epoch since it joined. Confined to flotilla-coordinator.
+ * group's epoch, and may present any epoch since it joined.
+ *
+ * <p>It may also have classic members. None of them leads. A heartbeat tells one to join again, its
+ * join releases partitions, and its sync gets the assignment. Confined to flotilla-coordinator.
  */
 final class ConsumerProtocolGroup implements LiveGroup {
   private static final Logger LOG = LoggerFactory.getLogger(ConsumerProtocolGroup.class);
@@ -49,6 +54,9 @@ final class ConsumerProtocolGroup implements LiveGroup {
 
     /** The partitions that the member may know to be its own, and since which epoch. */
     final Map<PartitionId, Integer> told = new HashMap<>();
+
+    /** Offline partitions that it owns, but is not told of. */
+    final Set<PartitionId> withheld = new HashSet<>();
 
     @Nullable Set<PartitionId> lastSent;
     long expiresMs;
@@ -87,7 +95,9 @@ final class ConsumerProtocolGroup implements LiveGroup {
   private Heard session(MemberState row) {
     Heard heard = sessions.get(row.getMemberId());
     if (heard == null || heard.firstEpoch != row.getKafka().getFirstEpoch()) {
-      heard = new Heard(row, shard.nowMs() + SESSION_TIMEOUT_MS + GroupShard.FAIL_OVER.toMillis());
+      heard =
+          new Heard(
+              row, shard.nowMs() + row.getSessionTimeoutMs() + GroupShard.FAIL_OVER.toMillis());
       for (PartitionId id : owned(row)) {
         heard.told.put(id, heard.firstEpoch);
       }
@@ -98,17 +108,96 @@ final class ConsumerProtocolGroup implements LiveGroup {
 
   /** The member that sends the request, or a refusal. Only its own user can use its id. */
   MemberState sender(KafkaCallRequest request) {
-    MemberState row = members().get(request.getMemberId());
-    if (row == null || !Owners.mayUse(request.getOwner(), row.getOwner())) {
-      throw LiveGroup.unknownMember();
+    MemberState row = shard.members(name).get(request.getMemberId());
+    boolean classic = request.hasJoin() || request.hasSync() || request.hasHeartbeat();
+    if (row != null
+        && row.hasKafka()
+        && Owners.mayUse(request.getOwner(), row.getOwner())
+        && (request.hasCommit() || classic == MixedGroups.isClassic(row.getKafka()))) {
+      return row;
     }
-    return row;
+    GroupImage image = shard.image(name);
+    throw classic
+            && image != null
+            && image.memberByInstance(request.getInstanceId(), request.getOwner()) != null
+        ? ClassicMembers.fenced()
+        : LiveGroup.unknownMember();
   }
 
-  CompletableFuture<KafkaCallResponse> heartbeat(KafkaCallRequest request) {
+  @Override
+  public CompletableFuture<KafkaCallResponse> join(
+      KafkaCallRequest request, @Nullable String newId) {
+    MemberState.Builder row =
+        request.getJoin().getMember().toBuilder().setOwner(request.getOwner());
+    if (row.getKafka().getOpaque()) {
+      throw LiveGroup.otherProtocol(name);
+    }
+    if (newId == null) {
+      MemberState before = sender(request);
+      extend(before, request);
+      row.setMemberId(before.getMemberId()).setInstanceId(before.getInstanceId());
+      row.getKafkaBuilder().setFirstEpoch(before.getKafka().getFirstEpoch());
+    } else {
+      row.setMemberId(newId).setInstanceId(request.getInstanceId());
+    }
+    Set<PartitionId> kept =
+        Subscriptions.existing(shard.metadata(), request.getJoin().getOwnedList());
+    KafkaCallResponse response = toClassic(row.build()).build();
+    return joins
+        .joinClassic(row.build(), kept)
+        .thenApply(
+            done -> {
+              MemberState stored = members().get(row.getMemberId());
+              if (stored != null) {
+                extend(stored, request).told.keySet().retainAll(kept);
+              }
+              return response;
+            });
+  }
+
+  private KafkaCallResponse.Builder toClassic(MemberState row) {
+    GroupImage image = shard.image(name);
+    int generation = image == null ? 0 : image.state().getKafka().getClassicGeneration();
+    if (generation == 0) {
+      throw LiveGroup.changingProtocol();
+    }
+    KafkaCallResponse.Builder response = KafkaCallResponse.newBuilder();
+    response
+        .getGroupBuilder()
+        .setGeneration(generation)
+        .setProtocolType("consumer")
+        .setProtocol(row.getKafka().getProtocols(0).getName());
+    return response.setMemberId(row.getMemberId());
+  }
+
+  @Override
+  public CompletableFuture<KafkaCallResponse> sync(KafkaCallRequest request) {
+    MemberState row = sender(request);
+    Heard heard = extend(row, request);
+    if (MixedGroups.isUnreported(row)) {
+      throw LiveGroup.rebalancing();
+    }
+    Set<PartitionId> assigned = assigned(row, heard);
+    assigned.forEach(id -> heard.told.putIfAbsent(id, 0));
+    List<KafkaPartitions> named = Subscriptions.byName(shard.metadata(), assigned);
+    heard.lastSent = Subscriptions.existing(shard.metadata(), named);
+    return CompletableFuture.completedFuture(
+        toClassic(row).setListsAssigned(true).addAllPartitions(named).build());
+  }
+
+  @Override
+  public void heartbeat(KafkaCallRequest request) {
+    MemberState row = sender(request);
+    Heard heard = extend(row, request);
+    if (!assigned(row, heard).equals(heard.lastSent) || mustRelease(row)) {
+      throw LiveGroup.rebalancing();
+    }
+  }
+
+  CompletableFuture<KafkaCallResponse> consumerHeartbeat(KafkaCallRequest request) {
     int epoch = request.getGeneration();
     if (epoch == 0) {
-      return join(request);
+      return begin(request);
     }
     MemberState row = sender(request);
     if (epoch == LEAVE || epoch == PAUSE) {
@@ -137,12 +226,12 @@ final class ConsumerProtocolGroup implements LiveGroup {
 
   private Heard extend(MemberState row, KafkaCallRequest request) {
     Heard heard = session(row);
-    heard.expiresMs = shard.nowMs() + SESSION_TIMEOUT_MS;
+    heard.expiresMs = shard.nowMs() + row.getSessionTimeoutMs();
     heard.node = request.getNodeId();
     return heard;
   }
 
-  private CompletableFuture<KafkaCallResponse> join(KafkaCallRequest request) {
+  private CompletableFuture<KafkaCallResponse> begin(KafkaCallRequest request) {
     joining++;
     return joins
         .join(request)
@@ -176,6 +265,11 @@ final class ConsumerProtocolGroup implements LiveGroup {
   private CompletableFuture<?> release(MemberState row, Heard heard, KafkaCallRequest request) {
     KafkaConsumerHeartbeat beat = request.getConsumerHeartbeat();
     Set<Long> listed = new HashSet<>(beat.getOwnedList());
+    if (beat.getListsOwned()) {
+      heard.withheld.stream()
+          .filter(id -> !listed.contains(id.toLong()))
+          .forEach(heard.told::remove);
+    }
     ConsumerGroupCommand.Builder command = ConsumerGroupCommand.newBuilder();
     ReleaseOwned.Builder release = command.getReleaseBuilder().setMemberId(row.getMemberId());
     for (PartitionId id : Sets.difference(owned(row), target(row))) {
@@ -189,20 +283,38 @@ final class ConsumerProtocolGroup implements LiveGroup {
         : shard.propose(name, row.getOwner(), command);
   }
 
-  private KafkaCallResponse reply(KafkaCallRequest request) {
-    MemberState row = sender(request);
-    Heard heard = session(row);
+  /** What to tell the member now. Begins its time for releasing the rest. */
+  private Set<PartitionId> assigned(MemberState row, Heard heard) {
     Set<PartitionId> owned = owned(row);
     Set<PartitionId> assigned = new TreeSet<>(Sets.intersection(owned, target(row)));
-    int epoch = epoch();
     heard.told.keySet().retainAll(owned);
-    assigned.forEach(id -> heard.told.putIfAbsent(id, epoch));
-    if (assigned.size() == owned.size()) {
+    heard.withheld.addAll(Sets.difference(assigned, heard.told.keySet()));
+    heard.withheld.removeIf(id -> !owned.contains(id) || !shard.isOffline(id));
+    assigned.removeAll(heard.withheld);
+    if (!mustRelease(row)) {
       heard.releaseByMs = Long.MAX_VALUE;
     } else if (heard.releaseByMs == Long.MAX_VALUE) {
       heard.releaseByMs = shard.nowMs() + row.getKafka().getRebalanceTimeoutMs();
       wake.run();
     }
+    return assigned;
+  }
+
+  private static boolean mustRelease(MemberState row) {
+    return MixedGroups.isUnreported(row) || !target(row).containsAll(owned(row));
+  }
+
+  @Override
+  public void withhold(MemberState row, List<PartitionId> offline) {
+    session(row).withheld.addAll(offline);
+  }
+
+  private KafkaCallResponse reply(KafkaCallRequest request) {
+    MemberState row = sender(request);
+    Heard heard = session(row);
+    Set<PartitionId> assigned = assigned(row, heard);
+    int epoch = epoch();
+    assigned.forEach(id -> heard.told.putIfAbsent(id, epoch));
     GroupImage image = shard.image(name);
     KafkaCallResponse.Builder response =
         KafkaCallResponse.newBuilder()
@@ -223,13 +335,13 @@ final class ConsumerProtocolGroup implements LiveGroup {
     return response.build();
   }
 
-  private static Set<PartitionId> owned(MemberState row) {
+  static Set<PartitionId> owned(MemberState row) {
     return row.getOwnedList().stream()
         .map(one -> new PartitionId(one.getTopicId(), one.getPartition()))
         .collect(Collectors.toSet());
   }
 
-  private static Set<PartitionId> target(MemberState row) {
+  static Set<PartitionId> target(MemberState row) {
     return row.getTargetList().stream()
         .map(one -> new PartitionId(one.getTopicId(), one.getPartition()))
         .collect(Collectors.toSet());
@@ -251,7 +363,7 @@ final class ConsumerProtocolGroup implements LiveGroup {
   @Override
   public List<Long> commit(KafkaCallRequest request, GroupImage stored) {
     MemberState row = sender(request);
-    int epoch = request.getGeneration();
+    int epoch = MixedGroups.isClassic(row.getKafka()) ? epoch() : request.getGeneration();
     if (!isCurrent(row, epoch)) {
       throw KafkaRefusal.STALE_MEMBER_EPOCH.because("the member never had epoch " + epoch);
     }
@@ -260,8 +372,13 @@ final class ConsumerProtocolGroup implements LiveGroup {
     Map<Long, Long> own = generations(List.of(row));
     Map<Long, Long> all =
         own.keySet().containsAll(ids) ? own : generations(stored.members().values());
+    Set<PartitionId> kept = Sets.difference(target(row), heard.withheld);
     List<Long> generations = new ArrayList<>();
     for (long id : ids) {
+      if (shard.isOffline(PartitionId.of(id)) && !kept.contains(PartitionId.of(id))) {
+        generations.add(0L); // The member would retry, and not release it.
+        continue;
+      }
       // A lower epoch is from an earlier time in which the member had the partition.
       boolean owns = own.containsKey(id) && epoch >= heard.told.getOrDefault(PartitionId.of(id), 0);
       generations.add(
@@ -277,7 +394,7 @@ final class ConsumerProtocolGroup implements LiveGroup {
     long next = Long.MAX_VALUE;
     for (MemberState row : members.values()) {
       Heard heard = session(row);
-      if (heard.releaseByMs != Long.MAX_VALUE && target(row).containsAll(owned(row))) {
+      if (heard.releaseByMs != Long.MAX_VALUE && !mustRelease(row)) {
         heard.releaseByMs = Long.MAX_VALUE;
       }
       long due = Math.min(heard.expiresMs, heard.releaseByMs);
@@ -335,8 +452,9 @@ final class ConsumerProtocolGroup implements LiveGroup {
   @Override
   public Presence presence(String memberId) {
     Heard heard = sessions.get(memberId);
-    return heard == null
+    MemberState row = members().get(memberId);
+    return heard == null || row == null
         ? Presence.NONE
-        : Presence.of(heard.node, heard.expiresMs - shard.nowMs(), SESSION_TIMEOUT_MS);
+        : Presence.of(heard.node, heard.expiresMs - shard.nowMs(), row.getSessionTimeoutMs());
   }
 }

@@ -8,6 +8,7 @@ import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.metrics.Latency;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
@@ -23,6 +24,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /**
  * The entry to the consumer groups that this node coordinates. Passes each request to the shard of
@@ -39,15 +41,20 @@ public final class GroupCoordinators {
 
   /**
    * @param retention consumer groups that are unused for this long expire
+   * @param outageMs how long a partition has been offline; 0 = it is not
    * @param rebalanceTimes gets the time that partitions take to move from one member to another
    */
-  public GroupCoordinators(CoordinatorRuntime runtime, Duration retention, Latency rebalanceTimes) {
+  public GroupCoordinators(
+      CoordinatorRuntime runtime,
+      Duration retention,
+      ToLongFunction<PartitionId> outageMs,
+      Latency rebalanceTimes) {
     Slots joining = new Slots(JOINING_BYTES_MAX);
     shards =
         runtime.add(
             ConsumerGroupMachine.KIND,
             (context, machine) ->
-                new GroupShard(context, machine, retention, joining, rebalanceTimes));
+                new GroupShard(context, machine, retention, joining, outageMs, rebalanceTimes));
   }
 
   GroupShard shard(String group) {

@@ -10,6 +10,7 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.metrics.Latency;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
@@ -26,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,6 +63,8 @@ final class GroupShard implements Shard {
   /** The bytes of members that are not stored yet, for all coordinators. */
   final Slots joining;
 
+  final ToLongFunction<PartitionId> outageMs;
+
   private final Supplier<@Nullable ConsumerGroupMachine> machine;
   private final Duration retention;
   private long expiredNanos;
@@ -81,11 +85,13 @@ final class GroupShard implements Shard {
       Supplier<@Nullable ConsumerGroupMachine> machine,
       Duration retention,
       Slots joining,
+      ToLongFunction<PartitionId> outageMs,
       Latency rebalanceTimes) {
     this.context = context;
     this.machine = machine;
     this.retention = retention;
     this.joining = joining;
+    this.outageMs = outageMs;
     this.rebalanceTimes = rebalanceTimes;
     this.refreshPauseEndMs = nowMs();
     this.timers = context.newTimers();
@@ -198,7 +204,9 @@ final class GroupShard implements Shard {
   }
 
   private void expire(ConsumerGroupState group, long beforeMs) {
-    ConsumerGroupCommand command = GroupExpiryRules.command(group, beforeMs);
+    // The last commit of a Kafka client may be later than the one that was noted.
+    ConsumerGroupCommand command =
+        GroupExpiryRules.command(group, beforeMs - (group.hasKafka() ? kafka.noteEveryMs : 0));
     if (command == null) {
       return;
     }
@@ -237,6 +245,10 @@ final class GroupShard implements Shard {
 
   MetadataImage metadata() {
     return context.metadata();
+  }
+
+  boolean isOffline(PartitionId id) {
+    return outageMs.applyAsLong(id) > 0;
   }
 
   long generationMin() {

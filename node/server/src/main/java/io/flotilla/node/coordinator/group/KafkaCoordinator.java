@@ -1,21 +1,29 @@
 package io.flotilla.node.coordinator.group;
 
 import com.google.common.collect.LinkedHashMultimap;
+import com.google.common.collect.Lists;
 import com.google.common.collect.SetMultimap;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
 import io.flotilla.node.coordinator.Timers;
 import io.flotilla.node.core.group.GroupImage;
+import io.flotilla.node.core.group.MixedGroups;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.GroupKinds;
 import io.flotilla.node.model.KafkaRefusal;
+import io.flotilla.node.model.Owners;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
+import io.flotilla.proto.internal.v1.KafkaOffsets;
 import io.flotilla.proto.state.v1.CommitOrder;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.GroupTopic;
+import io.flotilla.proto.state.v1.KafkaGroup;
+import io.flotilla.proto.state.v1.MemberState;
+import io.flotilla.proto.state.v1.RemovalReason;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
@@ -42,9 +50,15 @@ final class KafkaCoordinator {
   /** Commits without members keep their group from expiring, with one command in this time. */
   private static final Duration NOTE_EVERY_MAX = Duration.ofHours(1);
 
+  /** A member that cannot fetch its offsets loses its offline partitions after this time. */
+  private static final long FETCH_PATIENCE_MS = 3_000;
+
+  /** Likewise for commits. Java's commitSync outlasts an outage of up to 60 s. */
+  static final long COMMIT_PATIENCE_MS = 45_000;
+
   private final GroupShard shard;
   private final Timers timers; // by group
-  private final long noteEveryMs;
+  final long noteEveryMs;
   private final Map<String, LiveGroup> groups = new HashMap<>();
 
   /** By owner, the oldest first. */
@@ -52,6 +66,8 @@ final class KafkaCoordinator {
 
   /** Orders the commits of this leadership, so that a late one does not undo a newer one. */
   private final CommitOrder.Builder order = CommitOrder.newBuilder();
+
+  private long leadsSinceMs;
 
   KafkaCoordinator(GroupShard shard, Duration retention) {
     this.shard = shard;
@@ -64,6 +80,7 @@ final class KafkaCoordinator {
   }
 
   void lead() {
+    leadsSinceMs = shard.nowMs();
     order.setCommitterId(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE));
     shard.images().keySet().forEach(this::settle);
   }
@@ -126,15 +143,21 @@ final class KafkaCoordinator {
     if (image != null && image.state().hasWork() && (joins || request.hasCommit())) {
       throw GroupKinds.isWorkGroup(name); // The log would refuse too, but only after a rebalance.
     }
+    if (!request.hasFetch() && isChangingProtocol(name)) {
+      settle(name);
+      if (isChangingProtocol(name)) {
+        throw LiveGroup.changingProtocol();
+      }
+    }
     if (request.hasJoin() || request.hasSync() || request.hasLeave()) {
       settleSoon(name);
     }
     KafkaCallResponse.Builder response = KafkaCallResponse.newBuilder();
     return switch (request.getCallCase()) {
       case JOIN -> join(request, image);
-      case SYNC -> existing(name, ClassicGroup.class).sync(request);
+      case SYNC -> existing(name, LiveGroup.class).sync(request);
       case HEARTBEAT -> {
-        existing(name, ClassicGroup.class).heartbeat(request);
+        existing(name, LiveGroup.class).heartbeat(request);
         yield CompletableFuture.completedFuture(response.build());
       }
       case LEAVE -> leave(request);
@@ -144,8 +167,8 @@ final class KafkaCoordinator {
       }
       case CONSUMER_HEARTBEAT ->
           request.getGeneration() == 0
-              ? joinable(name, ConsumerProtocolGroup.class).heartbeat(request)
-              : existing(name, ConsumerProtocolGroup.class).heartbeat(request);
+              ? converted(name).consumerHeartbeat(request)
+              : existing(name, ConsumerProtocolGroup.class).consumerHeartbeat(request);
       case COMMIT -> commit(request, image);
       case FETCH -> CompletableFuture.completedFuture(fetch(request, image));
       case CALL_NOT_SET ->
@@ -162,19 +185,38 @@ final class KafkaCoordinator {
     return type.cast(group);
   }
 
-  private <G extends LiveGroup> G joinable(String name, Class<G> type) {
-    if (!type.isInstance(groups.get(name))) {
-      settle(name);
-      if (!groups.containsKey(name) && shard.members(name).isEmpty()) {
-        open(name, type == ClassicGroup.class);
-        settleSoon(name);
-      }
-    }
+  /** Whether the stored members have another protocol than the live group. */
+  private boolean isChangingProtocol(String name) {
+    GroupImage image = shard.image(name);
+    return image != null
+        && image.state().hasKafka()
+        && !image.members().isEmpty()
+        && image.state().getKafka().getClassic() != (groups.get(name) instanceof ClassicGroup);
+  }
+
+  /** The live group. An empty one gets the given protocol. */
+  private LiveGroup joinable(String name, boolean classic) {
     LiveGroup group = groups.get(name);
-    if (!type.isInstance(group)) {
+    if (group == null || group.isUnused()) {
+      settle(name);
+      group = groups.get(name);
+    }
+    if (group == null && !shard.members(name).isEmpty()) {
       throw LiveGroup.otherProtocol(name);
     }
-    return type.cast(group);
+    settleSoon(name);
+    return group == null ? open(name, classic) : group;
+  }
+
+  /**
+   * If the join then fails, the classic group goes on from its stored state, as after a failover.
+   */
+  private ConsumerProtocolGroup converted(String name) {
+    if (joinable(name, false) instanceof ClassicGroup classic) {
+      classic.convert();
+      open(name, false);
+    }
+    return existing(name, ConsumerProtocolGroup.class);
   }
 
   private CompletableFuture<KafkaCallResponse> join(
@@ -192,15 +234,14 @@ final class KafkaCoordinator {
           KafkaCallResponse.newBuilder().setMemberId(offered).setIdRequired(true).build());
     }
     if (!id.isEmpty() && !offeredIds.containsEntry(request.getOwner(), offer(request, id))) {
-      return existing(request.getGroup(), ClassicGroup.class).join(request, null);
+      return existing(request.getGroup(), LiveGroup.class).join(request, null);
     }
     if (image == null || image.state().getGeneration() < shard.generationMin()) {
       return note(request, false).thenCompose(created -> call(request));
     }
     offeredIds.remove(request.getOwner(), offer(request, id));
     String prefix = dynamic ? request.getJoin().getMember().getClientId() : request.getInstanceId();
-    return joinable(request.getGroup(), ClassicGroup.class)
-        .join(request, id.isEmpty() ? newId(prefix) : id);
+    return joinable(request.getGroup(), true).join(request, id.isEmpty() ? newId(prefix) : id);
   }
 
   /** The user with the most ids loses its oldest. So it cannot keep others from joining. */
@@ -224,6 +265,14 @@ final class KafkaCoordinator {
   private CompletableFuture<KafkaCallResponse> leave(KafkaCallRequest request) {
     if (groups.get(request.getGroup()) instanceof ClassicGroup classic) {
       return classic.leave(request);
+    }
+    MemberState row = shard.members(request.getGroup()).get(request.getMemberId());
+    if (row != null
+        && MixedGroups.isClassic(row.getKafka())
+        && Owners.mayUse(request.getOwner(), row.getOwner())) {
+      return shard
+          .remove(request.getGroup(), row, RemovalReason.REMOVAL_REASON_LEFT)
+          .thenApply(done -> KafkaCallResponse.getDefaultInstance());
     }
     throw shard.members(request.getGroup()).isEmpty()
         ? LiveGroup.unknownMember()
@@ -249,9 +298,27 @@ final class KafkaCoordinator {
       return note(request, true).thenApply(noted -> permit(request));
     }
     KafkaCallResponse permit = permit(request);
+    withhold(request, request.getCommit(), COMMIT_PATIENCE_MS);
     return isNoted(image.state(), request, isAlone(request))
         ? CompletableFuture.completedFuture(permit)
         : note(request, isAlone(request)).thenApply(noted -> permit(request));
+  }
+
+  /**
+   * Frees a member that offline partitions hold up. OffsetFetch does not name it, but asks only for
+   * its partitions. An outage that this coordinator shared is about to end.
+   */
+  private void withhold(KafkaCallRequest request, KafkaOffsets asked, long patienceMs) {
+    List<PartitionId> ids = Lists.transform(asked.getPartitionIdsList(), PartitionId::of);
+    List<PartitionId> offline =
+        ids.stream().filter(id -> shard.outageMs.applyAsLong(id) >= patienceMs).toList();
+    LiveGroup group = groups.get(request.getGroup());
+    if (group != null && !offline.isEmpty() && shard.nowMs() - leadsSinceMs >= patienceMs) {
+      shard.members(request.getGroup()).values().stream()
+          .filter(row -> Owners.mayUse(request.getOwner(), row.getOwner()))
+          .filter(row -> ConsumerProtocolGroup.owned(row).containsAll(ids))
+          .forEach(row -> group.withhold(row, offline));
+    }
   }
 
   /** Whether the commit is from no member, to a group that has none. */
@@ -283,7 +350,11 @@ final class KafkaCoordinator {
       throw shard.context.notLeader();
     }
     ConsumerGroupState state = image.state();
+    MemberState row = image.members().get(request.getMemberId());
     return KafkaCallResponse.newBuilder()
+        .setGroup(
+            KafkaGroup.newBuilder()
+                .setClassic(row == null || MixedGroups.isClassic(row.getKafka())))
         .setBornGeneration(state.getBornGeneration())
         .addAllGenerations(
             isAlone(request) || isFencedByTransaction(request)
@@ -332,6 +403,7 @@ final class KafkaCoordinator {
         state.getListsAllTopics() && state.getGeneration() >= shard.generationMin());
     Stream.concat(state.getTopicsList().stream(), state.getLeftList().stream())
         .forEach(topic -> response.addTopicIds(topic.getTopicId()));
+    withhold(request, request.getFetch(), FETCH_PATIENCE_MS);
     List<Long> ids = request.getFetch().getPartitionIdsList();
     if (state.hasKafka() && !image.members().isEmpty() && !ids.isEmpty()) {
       if (state.getKafka().getClassic()) {

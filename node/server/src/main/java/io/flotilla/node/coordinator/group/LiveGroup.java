@@ -3,8 +3,13 @@ package io.flotilla.node.coordinator.group;
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.KafkaRefusal;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
+import io.flotilla.proto.internal.v1.KafkaCallResponse;
+import io.flotilla.proto.state.v1.MemberState;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the leader of a coordinator knows of a group of Kafka clients, beyond what is stored.
@@ -38,8 +43,25 @@ interface LiveGroup {
   /** Fails all waiting requests. This node no longer leads. */
   void abandon(FlotillaException why);
 
+  /**
+   * The join of a classic member. Its sync and its heartbeats follow.
+   *
+   * @param newId the id for a member that has none in this group; otherwise null
+   */
+  CompletableFuture<KafkaCallResponse> join(KafkaCallRequest request, @Nullable String newId);
+
+  CompletableFuture<KafkaCallResponse> sync(KafkaCallRequest request);
+
+  void heartbeat(KafkaCallRequest request);
+
   /** Checks a member's commit. Returns the generation for each partition; 0 = not this member's. */
   List<Long> commit(KafkaCallRequest request, GroupImage stored);
+
+  /**
+   * Takes offline partitions from their member until they are back. Clients fetch and commit all
+   * their offsets together, so these would stop the others.
+   */
+  void withhold(MemberState row, List<PartitionId> offline);
 
   /** The group as its clients see it. */
   GroupImage describe(GroupImage stored);
@@ -57,5 +79,14 @@ interface LiveGroup {
     return KafkaRefusal.INCONSISTENT_GROUP_PROTOCOL.because(
         "the members of consumer group \"%s\" use another protocol: stop them all first"
             .formatted(group));
+  }
+
+  static FlotillaException rebalancing() {
+    return KafkaRefusal.REBALANCE_IN_PROGRESS.because("the group is rebalancing");
+  }
+
+  /** Each client tries again after this. */
+  static FlotillaException changingProtocol() {
+    return FlotillaException.notLeader("the group is changing its protocol", null);
   }
 }

@@ -15,6 +15,8 @@ import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.internal.v1.KafkaPartitions;
 import io.flotilla.proto.internal.v1.SessionJoin;
 import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.JoinMember;
@@ -77,6 +79,34 @@ final class Subscriptions {
   /** The topics with these names. Kafka clients have no patterns. */
   static List<GroupTopic> named(MetadataImage image, Stream<String> names) {
     return described(image, names.map(image::topic).filter(Objects::nonNull));
+  }
+
+  /** Those of a classic member's partitions that exist. */
+  static Set<PartitionId> existing(MetadataImage image, List<KafkaPartitions> named) {
+    Set<PartitionId> ids = new TreeSet<>();
+    for (KafkaPartitions some : named) {
+      TopicInfo topic = image.topic(some.getTopic());
+      for (int partition : some.getPartitionsList()) {
+        if (topic != null && partition >= 0 && partition < topic.partitionCount()) {
+          ids.add(topic.partition(partition));
+        }
+      }
+    }
+    return ids;
+  }
+
+  /** The reverse of {@link #existing}. */
+  static List<KafkaPartitions> byName(MetadataImage image, Set<PartitionId> ids) {
+    Map<String, KafkaPartitions.Builder> named = new TreeMap<>();
+    for (PartitionId id : ids) {
+      TopicInfo topic = image.topic(id.topicId());
+      if (topic != null) {
+        named
+            .computeIfAbsent(topic.name(), name -> KafkaPartitions.newBuilder().setTopic(name))
+            .addPartitions(id.partition());
+      }
+    }
+    return named.values().stream().map(KafkaPartitions.Builder::build).toList();
   }
 
   /** Matches the patterns of a joining member on this thread, so that its user pays. */

@@ -172,7 +172,7 @@ final class ConsumerGroup {
   void remove(RemoveMember command, long timeMs) {
     Member gone = members.remove(command.getMemberId());
     if (gone != null) {
-      fenceDue |= !gone.owned.isEmpty();
+      fenceDue |= !gone.owned.isEmpty() || (!isClassic() && gone.isClassic());
       if (isClassic()) {
         var kafka = state.getKafka().toBuilder().setRebalanceDue(true);
         if (members.isEmpty()) { // Kafka counts this as a rebalance.
@@ -300,6 +300,7 @@ final class ConsumerGroup {
 
   /** Computes each member's target assignment, and assigns the partitions that have no owner. */
   void share(long timeMs) {
+    MixedGroups.revert(this);
     WantedTopics.share(
         members.values(), topics.values().stream().map(GroupTopic::getName).toList());
     leaveTopics(timeMs);
@@ -320,7 +321,10 @@ final class ConsumerGroup {
     }
     fenceDue = false;
     long generation = state.getGeneration() + (changed ? 1 : 0);
-    handOver(generation);
+    if (isClassic()
+        || members.values().stream().map(Member::row).noneMatch(MixedGroups::isUnreported)) {
+      handOver(generation);
+    }
     ConsumerGroupState.Builder next =
         state.toBuilder().setGeneration(generation).setAssignor(assignor).clearTopics();
     next.addAllTopics(topics.values()).clearLeft().addAllLeft(left.values());

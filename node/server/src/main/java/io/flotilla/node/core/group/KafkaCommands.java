@@ -23,8 +23,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Applies the commands for Kafka clients to a group. All members of a group have one protocol; an
- * empty group takes any. Each check comes before the first change. Confined to the apply thread.
+ * Applies the commands for Kafka clients to a group. They never share it with gRPC clients; for
+ * their two protocols see {@link MixedGroups}. Each check comes before the first change. Confined
+ * to the apply thread.
  *
  * @param all the coordinator's groups, by name
  */
@@ -47,15 +48,23 @@ record KafkaCommands(ConsumerGroup group, Map<String, ConsumerGroup> all, GroupM
       WorkGroups.join(group, join, timeMs);
       return;
     }
-    requireOnly(group, join.hasKafka() ? CONSUMER : GRPC);
+    KafkaGroup old = group.row().getKafka();
+    boolean classic = MixedGroups.isClassic(join.getKafka());
+    boolean joinsClassic = old.getClassic() && (classic || old.getConvertible());
+    requireOnly(group, !join.hasKafka() ? GRPC : joinsClassic ? CLASSIC : CONSUMER);
     if (!join.hasKafka()) {
       group.join(join, timeMs);
       group.change(ConsumerGroupState.Builder::clearKafka);
       return;
     }
+    MixedGroups.requireFit(group, join);
     requireIds(group, join);
+    int classicGeneration = old.getClassic() ? old.getGeneration() : old.getClassicGeneration();
     KafkaGroup kafka =
-        KafkaGroup.newBuilder().setGeneration(group.row().getKafka().getGeneration()).build();
+        KafkaGroup.newBuilder()
+            .setGeneration(old.getGeneration())
+            .setClassicGeneration(Math.max(1, classicGeneration))
+            .build();
     boolean fresh = join.getKafka().getFirstEpoch() == 0;
     JoinMember.Builder numbered = join.toBuilder();
     if (fresh) {
@@ -63,10 +72,18 @@ record KafkaCommands(ConsumerGroup group, Map<String, ConsumerGroup> all, GroupM
     }
     group.join(numbered.build(), timeMs);
     group.change(row -> row.setKafka(kafka));
-    if (fresh) { // A client that joins again has given up its partitions.
-      Objects.requireNonNull(group.members.get(join.getMemberId())).owned.clear();
-      group.fenceDue = true;
+    if (old.getClassic()) {
+      group.members.values().stream()
+          .filter(Member::isClassic)
+          .forEach(other -> other.convert(group.row().getGeneration()));
     }
+    Member member = Objects.requireNonNull(group.members.get(join.getMemberId()));
+    if (classic) {
+      MixedGroups.report(group, member, join.getOwnedList());
+    } else if (fresh) { // A client that joins again has given up its partitions.
+      member.owned.clear();
+    }
+    group.fenceDue |= fresh;
   }
 
   private static void requireOnly(ConsumerGroup group, String wanted) {
@@ -90,10 +107,10 @@ record KafkaCommands(ConsumerGroup group, Map<String, ConsumerGroup> all, GroupM
     if (epoch != 0 && (before == null || before.row().getKafka().getFirstEpoch() != epoch)) {
       throw FlotillaException.fenced("the member is not in the group any more");
     }
-    Member holder = group.holder(join);
+    Member holder = group.holder(join); // A classic one does not say when it stops.
     if (holder != null
         && !holder.id().equals(join.getMemberId())
-        && (before != null || !holder.row().getKafka().getPaused())) {
+        && (before != null || !(holder.isClassic() || holder.row().getKafka().getPaused()))) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_INSTANCE_FENCED,
           "member %s at %s still has the instance id \"%s\""

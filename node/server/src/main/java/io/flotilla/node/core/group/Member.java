@@ -114,6 +114,24 @@ final class Member {
     return state;
   }
 
+  boolean isClassic() {
+    return MixedGroups.isClassic(state.getKafka());
+  }
+
+  /**
+   * The coordinator assigns to this classic member from now on. It has committed in this
+   * generation.
+   */
+  void convert(long generation) {
+    owned.replaceAll((id, before) -> generation);
+    state =
+        state.toBuilder()
+            .setSessionToken("none")
+            .setKafka(state.getKafka().toBuilder().clearAssignment().clearFirstEpoch())
+            .build();
+    rewritten = true;
+  }
+
   boolean wants(String topic) {
     return state.hasKafka()
         ? names.contains(topic) || state.getKafka().getOpaque()

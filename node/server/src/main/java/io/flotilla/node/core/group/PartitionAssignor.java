@@ -41,9 +41,11 @@ interface PartitionAssignor {
   static int chosen(Collection<Member> members, int last) {
     Map<Integer, Integer> votes = new TreeMap<>();
     for (Member member : members) {
-      votes.merge(Math.max(STICKY, member.row().getAssignor()), 1, Integer::sum);
+      if (!member.isClassic()) {
+        votes.merge(Math.max(STICKY, member.row().getAssignor()), 1, Integer::sum);
+      }
     }
-    int best = members.isEmpty() ? Math.max(STICKY, last) : 0;
+    int best = votes.isEmpty() ? Math.max(STICKY, last) : 0;
     int most = 0;
     for (Map.Entry<Integer, Integer> vote : votes.entrySet()) {
       if (vote.getValue() > most) {

@@ -27,7 +27,6 @@ import io.flotilla.proto.internal.v1.KafkaSync;
 import io.flotilla.proto.state.v1.KafkaGroup;
 import io.flotilla.proto.state.v1.KafkaMember;
 import io.flotilla.proto.state.v1.MemberState;
-import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.RemoveGroupMemberRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -48,9 +47,12 @@ record ClassicProtocol(KafkaGroupApi groups, GroupApi admin) {
   }
 
   private static Errors error(FlotillaException why) {
-    return why.reason() == ErrorReason.ERROR_REASON_GROUP_NOT_EMPTY
-        ? Errors.INCONSISTENT_GROUP_PROTOCOL
-        : GroupApis.error(why);
+    return switch (why.reason()) {
+      case ERROR_REASON_GROUP_NOT_EMPTY -> Errors.INCONSISTENT_GROUP_PROTOCOL;
+      // A member of the consumer protocol has the instance id, until it pauses or expires.
+      case ERROR_REASON_INSTANCE_FENCED -> Errors.COORDINATOR_LOAD_IN_PROGRESS;
+      default -> GroupApis.error(why);
+    };
   }
 
   private CompletableFuture<JoinGroupResponseData> join(JoinGroupRequestData request, Call call) {
@@ -73,7 +75,8 @@ record ClassicProtocol(KafkaGroupApi groups, GroupApi admin) {
           .setMetadata(ByteString.copyFrom(one.metadata()));
     }
     if (request.protocolType().equals(ConsumerBytes.TYPE) && !request.protocols().isEmpty()) {
-      ConsumerBytes.subscription(request.protocols().iterator().next().metadata(), member, call);
+      ConsumerBytes.subscription(
+          request.protocols().iterator().next().metadata(), sent.getJoinBuilder(), call);
     } else {
       kafka.setOpaque(true);
     }
@@ -133,10 +136,13 @@ record ClassicProtocol(KafkaGroupApi groups, GroupApi admin) {
             .setProtocol(Strings.nullToEmpty(request.protocolName()));
     boolean parsed = List.of("", ConsumerBytes.TYPE).contains(sync.getProtocolType());
     for (var one : request.assignments()) {
-      sync.addAssignmentsBuilder()
-          .setMemberId(one.memberId())
-          .setAssignment(ByteString.copyFrom(one.assignment()))
-          .addAllTopics(parsed ? ConsumerBytes.assignment(one.assignment(), call) : List.of());
+      var assignment =
+          sync.addAssignmentsBuilder()
+              .setMemberId(one.memberId())
+              .setAssignment(ByteString.copyFrom(one.assignment()));
+      if (parsed) {
+        ConsumerBytes.assignment(one.assignment(), assignment, call);
+      }
     }
     return GroupApis.asMember(groups, sent, call)
         .thenApply(
@@ -144,7 +150,7 @@ record ClassicProtocol(KafkaGroupApi groups, GroupApi admin) {
                 new SyncGroupResponseData()
                     .setProtocolType(synced.getGroup().getProtocolType())
                     .setProtocolName(synced.getGroup().getProtocol())
-                    .setAssignment(synced.getMember().getAssignment().toByteArray()));
+                    .setAssignment(ConsumerBytes.synced(synced, call)));
   }
 
   private CompletableFuture<HeartbeatResponseData> heartbeat(

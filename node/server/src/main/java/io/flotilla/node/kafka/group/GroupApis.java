@@ -37,7 +37,7 @@ public final class GroupApis {
             .api());
     all.addAll(new ClassicProtocol(broker.kafkaGroups(), broker.groups()).apis());
     all.add(new ConsumerHeartbeat(broker.kafkaGroups(), broker.topology()).api());
-    all.addAll(new GroupOffsets(broker.kafkaGroups()).apis());
+    all.addAll(new GroupOffsets(broker.kafkaGroups(), broker.topology()).apis());
     all.addAll(new GroupDescriptions(broker.kafkaGroups(), broker.topology()).apis());
     all.addAll(new GroupDeletions(broker.kafkaGroups(), broker.groups()).apis());
     all.addAll(new ShareMembers(broker.shareGroups(), broker.topology()).apis());

@@ -252,6 +252,7 @@ record GroupDescriptions(KafkaGroupApi groups, TopologyApi topology) {
 
   private ConsumerGroupDescribeResponseData.Member member(
       MemberState row, int epoch, Map<Integer, GroupTopic> topics) {
+    boolean classic = row.getKafka().getProtocolsCount() > 0;
     Stream<PartitionId> target =
         row.getTargetList().stream()
             .map(one -> new PartitionId(one.getTopicId(), one.getPartition()));
@@ -263,11 +264,11 @@ record GroupDescriptions(KafkaGroupApi groups, TopologyApi topology) {
         .setClientId(row.getClientId())
         .setClientHost("/" + row.getHost())
         .setSubscribedTopicNames(
-            row.hasKafka() ? row.getKafka().getNamesList() : row.getTopicsList())
+            row.hasKafka() && !classic ? row.getKafka().getNamesList() : row.getTopicsList())
         .setSubscribedTopicRegex(row.getKafka().getRegex())
         .setAssignment(assignment(byTopic(owned(row), topics)))
         .setTargetAssignment(assignment(byTopic(target, topics)))
-        .setMemberType((byte) 1);
+        .setMemberType((byte) (classic ? 0 : 1));
   }
 
   private ConsumerGroupDescribeResponseData.Assignment assignment(

@@ -1,6 +1,7 @@
 package io.flotilla.node.kafka.group;
 
 import com.google.common.base.Strings;
+import io.flotilla.kafka.wire.Uuid;
 import io.flotilla.kafka.wire.message.OffsetCommitRequestData;
 import io.flotilla.kafka.wire.message.OffsetCommitResponseData;
 import io.flotilla.kafka.wire.message.OffsetFetchRequestData;
@@ -15,12 +16,14 @@ import io.flotilla.kafka.wire.message.TxnOffsetCommitResponseData.TxnOffsetCommi
 import io.flotilla.kafka.wire.protocol.ApiKeys;
 import io.flotilla.kafka.wire.protocol.Errors;
 import io.flotilla.kafka.wire.requests.OffsetFetchResponse;
+import io.flotilla.node.broker.cluster.TopologyApi;
 import io.flotilla.node.broker.group.KafkaGroupApi;
 import io.flotilla.node.broker.group.KafkaGroupApi.Offset;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.kafka.call.Api;
 import io.flotilla.node.kafka.call.Call;
 import io.flotilla.node.kafka.call.KafkaErrors;
+import io.flotilla.node.kafka.call.TopicIds;
 import io.flotilla.node.kafka.transaction.TransactionSteps;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.LeaderEpochs;
@@ -42,13 +45,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** OffsetCommit, TxnOffsetCommit and OffsetFetch. Thread-safe. */
-record GroupOffsets(KafkaGroupApi groups) {
+record GroupOffsets(KafkaGroupApi groups, TopologyApi topology) {
   private static final int BATCHED_VERSION = 8;
+  private static final int UNSTABLE_SINCE = 7;
+  private static final long RD_KAFKA_OFFSET_STORED = -1_000;
+  private static final int TOPIC_IDS_SINCE = 10;
   private static final int BEGINS_TRANSACTION_SINCE = 5;
 
   List<Api<?>> apis() {
     return List.of(
-        Api.of(ApiKeys.OFFSET_COMMIT, 2, 9, OffsetCommitRequestData.class, this::commit)
+        Api.of(ApiKeys.OFFSET_COMMIT, 2, 10, OffsetCommitRequestData.class, this::commit)
             .withErrors(GroupOffsets::error),
         Api.of(
                 ApiKeys.TXN_OFFSET_COMMIT,
@@ -57,7 +63,7 @@ record GroupOffsets(KafkaGroupApi groups) {
                 TxnOffsetCommitRequestData.class,
                 this::commitPending)
             .withErrors(GroupOffsets::errorInTransaction),
-        Api.of(ApiKeys.OFFSET_FETCH, 1, 9, OffsetFetchRequestData.class, this::fetch)
+        Api.of(ApiKeys.OFFSET_FETCH, 1, 10, OffsetFetchRequestData.class, this::fetch)
             .withErrors(GroupOffsets::error));
   }
 
@@ -81,7 +87,8 @@ record GroupOffsets(KafkaGroupApi groups) {
       for (var one : topic.partitions()) {
         OffsetState state =
             state(one.committedOffset(), one.committedMetadata(), one.committedLeaderEpoch());
-        wanted.add(new Offset(topic.name(), one.partitionIndex(), state, null));
+        wanted.add(
+            wanted(topic.name(), topic.topicId(), one.partitionIndex(), call).with(state, null));
       }
     }
     KafkaCallRequest sender =
@@ -95,13 +102,30 @@ record GroupOffsets(KafkaGroupApi groups) {
         .thenCompose(
             admission ->
                 groups.commitKafkaOffsets(admission, sender, wanted, GroupApis.forwards(call)))
-        .thenApply(GroupOffsets::committed);
+        .thenApply(this::committed);
   }
 
-  private static OffsetCommitResponseData committed(List<Offset> results) {
+  private Offset wanted(String name, Uuid id, int partition, Call call) {
+    if (call.version() < TOPIC_IDS_SINCE) {
+      return new Offset(name, 0, partition, null, null);
+    }
+    int number = TopicIds.number(topology.clusterId(), id);
+    return new Offset(id.toString(), number == 0 ? -1 : number, partition, null, null);
+  }
+
+  /** A response gets the name and the id. Each version leaves one of them out. */
+  private Uuid topicId(List<Offset> ofTopic) {
+    Offset any = ofTopic.get(0);
+    return any.topicId() < 0
+        ? Uuid.fromString(any.topic())
+        : TopicIds.of(topology.clusterId(), any.topicId());
+  }
+
+  private OffsetCommitResponseData committed(List<Offset> results) {
     OffsetCommitResponseData response = new OffsetCommitResponseData();
     for (var topic : byTopic(results).entrySet()) {
       var answer = new OffsetCommitResponseData.OffsetCommitResponseTopic().setName(topic.getKey());
+      answer.setTopicId(topicId(topic.getValue()));
       for (Offset one : topic.getValue()) {
         answer
             .partitions()
@@ -131,7 +155,7 @@ record GroupOffsets(KafkaGroupApi groups) {
       for (var one : topic.partitions()) {
         OffsetState state =
             state(one.committedOffset(), one.committedMetadata(), one.committedLeaderEpoch());
-        wanted.add(new Offset(topic.name(), one.partitionIndex(), state, null));
+        wanted.add(new Offset(topic.name(), 0, one.partitionIndex(), state, null));
       }
     }
     KafkaCallRequest sender =
@@ -229,19 +253,54 @@ record GroupOffsets(KafkaGroupApi groups) {
                 .flatMap(
                     topic ->
                         topic.partitionIndexes().stream()
-                            .map(one -> new Offset(topic.name(), one, null, null)))
+                            .map(one -> wanted(topic.name(), topic.topicId(), one, call)))
                 .toList();
     return call.admit(FetchOffsetsRequest.getDescriptor())
         .thenCompose(
             admission ->
                 groups.fetchKafkaOffsets(
-                    admission, group.groupId(), wanted, GroupApis.forwards(call)))
+                    admission, group.groupId(), wanted, stable, GroupApis.forwards(call)))
         .thenApply(results -> stable ? results : ignoringPending(results, wanted == null))
         .thenApply(results -> fetched(group.groupId(), results, call))
         .exceptionally(
             thrown ->
-                OffsetFetchResponse.groupError(
-                    group, error(StatusMapper.rejection(thrown)), call.version()));
+                failed(
+                    group,
+                    stable || (wanted != null && wanted.size() > 1),
+                    error(StatusMapper.rejection(thrown)),
+                    call));
+  }
+
+  /**
+   * If its assignment has changed meanwhile, librdkafka does not repeat a failed request, and never
+   * reads its partitions. It asks again only for those that are listed as unstable, with this
+   * offset. Other clients go by the group's error.
+   *
+   * @param listed false for a request like sarama's, which would not retry a partition's error
+   */
+  private static OffsetFetchResponseGroup failed(
+      OffsetFetchRequestGroup group, boolean listed, Errors error, Call call) {
+    if (!listed
+        || error != Errors.COORDINATOR_LOAD_IN_PROGRESS
+        || call.version() < UNSTABLE_SINCE
+        || group.topics() == null) {
+      return OffsetFetchResponse.groupError(group, error, call.version());
+    }
+    var response = new OffsetFetchResponseGroup().setGroupId(group.groupId());
+    for (var topic : group.topics()) {
+      var answer = new OffsetFetchResponseData.OffsetFetchResponseTopics();
+      for (int partition : topic.partitionIndexes()) {
+        answer.partitions().add(unstable(partition).setCommittedOffset(RD_KAFKA_OFFSET_STORED));
+      }
+      response.topics().add(answer.setName(topic.name()).setTopicId(topic.topicId()));
+    }
+    return response.setErrorCode(error.code());
+  }
+
+  private static OffsetFetchResponsePartitions unstable(int partition) {
+    return new OffsetFetchResponsePartitions()
+        .setPartitionIndex(partition)
+        .setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code());
   }
 
   private static boolean isPending(Offset one) {
@@ -251,14 +310,12 @@ record GroupOffsets(KafkaGroupApi groups) {
 
   private static List<Offset> ignoringPending(List<Offset> results, boolean onlyExisting) {
     return results.stream()
-        .filter(one -> !onlyExisting || one.state() != null)
-        .map(
-            one ->
-                isPending(one) ? new Offset(one.topic(), one.partition(), one.state(), null) : one)
+        .filter(one -> !onlyExisting || one.state() != null || !isPending(one))
+        .map(one -> isPending(one) ? one.with(one.state(), null) : one)
         .toList();
   }
 
-  private static OffsetFetchResponseGroup fetched(String group, List<Offset> results, Call call) {
+  private OffsetFetchResponseGroup fetched(String group, List<Offset> results, Call call) {
     OffsetFetchResponseGroup response = new OffsetFetchResponseGroup().setGroupId(group);
     for (var topic : byTopic(results).entrySet()) {
       response
@@ -266,6 +323,7 @@ record GroupOffsets(KafkaGroupApi groups) {
           .add(
               new OffsetFetchResponseData.OffsetFetchResponseTopics()
                   .setName(topic.getKey())
+                  .setTopicId(topicId(topic.getValue()))
                   .setPartitions(
                       topic.getValue().stream().map(one -> fetched(one, call)).toList()));
     }
@@ -277,10 +335,7 @@ record GroupOffsets(KafkaGroupApi groups) {
    */
   private static OffsetFetchResponsePartitions fetched(Offset one, Call call) {
     if (isPending(one)) {
-      return new OffsetFetchResponsePartitions()
-          .setPartitionIndex(one.partition())
-          .setCommittedOffset(-1)
-          .setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code());
+      return unstable(one.partition()).setCommittedOffset(-1);
     }
     Errors error = error(one);
     if (error == Errors.COORDINATOR_LOAD_IN_PROGRESS) {

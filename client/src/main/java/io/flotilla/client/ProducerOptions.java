@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  *     loaded, which is logged. Batches that would not get smaller are never compressed
  * @param inFlightBatches batches in flight per partition, 1 to 5
  * @param bufferBytes bytes of events that wait or are in flight, before compression; default 32
- *     MiB. One partition may use four fifths. Partitions that report errors leave a quarter free
+ *     MiB. One partition may use four fifths. Partitions that report errors leave a quarter free. A
+ *     larger event waits until the buffer is empty
  * @param maxBlock how long {@code publish} may block on a full buffer before it fails the future;
  *     default 30 s. After such a failure, further events that do not fit into that partition fail
  *     at once if only other partitions make progress
@@ -45,7 +46,7 @@ public record ProducerOptions(
    */
   public static final int IN_FLIGHT_BATCHES_MAX = 5;
 
-  /** The maximum batch size in bytes. No server accepts larger batches. */
+  /** The maximum of {@code batchBytes}. A single event may be larger. */
   public static final int BATCH_BYTES_MAX = 8 << 20;
 
   public ProducerOptions {

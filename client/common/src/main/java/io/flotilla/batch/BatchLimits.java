@@ -31,6 +31,15 @@ public record BatchLimits(
    */
   public static final int RESPONSE_BYTES_MAX = 20 << 20;
 
+  /** The most that a topic's setting allows. With its envelope, it fits a message of 16 MiB. */
+  public static final int MESSAGE_BYTES_MAX = 16_000_000;
+
+  /** Above this size, a batch or a request is large: few of them fill a small node's memory. */
+  public static final int LARGE_BYTES = 2 << 20;
+
+  /** The most that an event's tag and length take in a payload. */
+  private static final int FRAMING_BYTES = 5;
+
   public static BatchLimits defaults() {
     return new BatchLimits(1 << 20, 16 << 20, 10_000, 64 << 10, 100, 64 << 10);
   }
@@ -39,5 +48,16 @@ public record BatchLimits(
   public BatchLimits withBatchBytesMax(int bytes) {
     return new BatchLimits(
         bytes, uncompressedBytesMax, eventsMax, keyBytesMax, headersMax, headerBytesMax);
+  }
+
+  /** Returns these limits, raised for a topic with this {@code message.bytes.max}. */
+  public BatchLimits allowing(int messageBytes) {
+    int bytes = Math.min(messageBytes, MESSAGE_BYTES_MAX) + FRAMING_BYTES;
+    return bytes > batchBytesMax ? withBatchBytesMax(bytes) : this;
+  }
+
+  /** Returns the limits that hold in every topic, for checks before the topic is known. */
+  public BatchLimits widest() {
+    return allowing(MESSAGE_BYTES_MAX);
   }
 }

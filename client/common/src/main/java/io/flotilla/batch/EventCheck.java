@@ -36,7 +36,7 @@ final class EventCheck {
               + bytes
               + " bytes does not fit into the "
               + limits.batchBytesMax()
-              + " that an event may have before compression");
+              + " that an event may have before compression (message.bytes.max of its topic)");
     }
   }
 

@@ -22,6 +22,12 @@ public final class KafkaBatch {
   /** More than fit into 1 MiB uncompressed. It bounds the work of compaction for one batch. */
   public static final int RECORDS_MAX = 1 << 17;
 
+  /** The base offset and the length. Kafka's default limit is 1 MiB without them. */
+  public static final int UNCOUNTED_BYTES = 12;
+
+  /** More than fit into 1 MiB. Headers grow in an event list, which must fit into a response. */
+  private static final int RECORD_HEADERS_MAX = 1 << 19;
+
   static final int HEADER_BYTES = 61;
   static final int LENGTH_AT = 8;
   static final int LEADER_EPOCH_AT = 12;
@@ -134,7 +140,7 @@ public final class KafkaBatch {
     int firstWithoutKey = -1;
     int index = 0;
     for (; record.next(); index++) {
-      checkRecord(record, index, limits);
+      checkRecord(record, index);
       long timestampMs = record.timestampMs == NO_TIMESTAMP ? nowMs : record.timestampMs;
       maxTimestampMs = Math.max(maxTimestampMs, timestampMs);
       firstWithoutKey = firstWithoutKey < 0 && record.keyBytes < 0 ? index : firstWithoutKey;
@@ -145,11 +151,18 @@ public final class KafkaBatch {
     return new Checked(stored(HEADER_BYTES + plain.size(), maxTimestampMs), firstWithoutKey);
   }
 
-  private void checkHeader(BatchLimits limits) {
-    if (bytes.size() > limits.batchBytesMax()) {
+  /** The part of {@link #check} that takes no time. */
+  public void checkSize(BatchLimits limits) {
+    long bytesMax = (long) limits.batchBytesMax() + UNCOUNTED_BYTES;
+    if (bytes.size() > bytesMax) {
       throw BadBatchException.tooLarge(
-          "a record batch of " + bytes.size() + " bytes is over " + limits.batchBytesMax());
+          "a record batch of %d bytes is over the topic's max.message.bytes, %d"
+              .formatted(bytes.size(), bytesMax));
     }
+  }
+
+  private void checkHeader(BatchLimits limits) {
+    checkSize(limits);
     if (crc(bytes) != header.getInt(CRC_AT)) {
       throw BadBatchException.corrupt("the record batch fails its checksum");
     }
@@ -166,7 +179,7 @@ public final class KafkaBatch {
     }
   }
 
-  private static void checkRecord(RecordCursor record, int index, BatchLimits limits) {
+  private static void checkRecord(RecordCursor record, int index) {
     if (record.offsetDelta != index) {
       throw BadBatchException.invalid(
           "record " + index + " has the offset delta " + record.offsetDelta);
@@ -174,7 +187,9 @@ public final class KafkaBatch {
     if (record.timestampMs != NO_TIMESTAMP) {
       EventCheck.timestamp("a record's timestamp", record.timestampMs);
     }
-    EventCheck.size(record.end - record.start, limits);
+    if (record.headerCount > RECORD_HEADERS_MAX) {
+      throw BadBatchException.tooLarge("a record has over " + RECORD_HEADERS_MAX + " headers");
+    }
   }
 
   private EventBatch stored(int openedBytes, long maxTimestampMs) {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class TestScope {
 
   /** Larger than any response of a node. */
-  private static final int MESSAGE_BYTES_MAX = 16 << 20;
+  private static final int MESSAGE_BYTES_MAX = 20 << 20;
 
   private final FlotillaCluster cluster;
   private final TestNames names;

@@ -132,7 +132,7 @@ class KafkaAdminTest {
     expected.put(topic("c", Map.of("unclean.leader.election.enable", "true")), "INVALID_CONFIG");
     expected.put(topic("d", Map.of("min.insync.replicas", "3")), "INVALID_CONFIG.*2 of 3");
     expected.put(
-        topic("e", Map.of("max.message.bytes", "9999999")), "INVALID_CONFIG.*batch.max-bytes");
+        topic("e", Map.of("max.message.bytes", "-1")), "INVALID_CONFIG.*max.message.bytes");
 
     for (boolean validateOnly : List.of(true, false)) {
       var results =

@@ -115,7 +115,7 @@ class KafkaBadInputTest {
     Map<String, byte[]> requests =
         Map.of(
             "negative length", Ints.toByteArray(-1),
-            "length over the limit", Ints.toByteArray((16 << 20) + 1),
+            "length over the limit", Ints.toByteArray((100 << 20) + 1),
             "no header", frame("00", 0),
             "unknown API", frame("7fff 0000 00000001 ffff", 0),
             "unknown version", frame("0003 7fff 00000001 ffff", 0),

@@ -285,6 +285,20 @@ class KafkaDataRequestsTest {
   }
 
   @Test
+  void aConnectionThatKeepsSendingBombsIsPaused() throws IOException {
+    var bomb =
+        MemoryRecords.withRecords(Compression.gzip().build(), new SimpleRecord(new byte[17 << 20]));
+    Duration next = Duration.ZERO;
+    for (int i = 0; i < 100 && next.toMillis() < 200; i++) {
+      assertThat(error(topic, bomb)).isEqualTo(Errors.MESSAGE_TOO_LARGE);
+      long began = System.nanoTime();
+      assertThat(end()).isZero();
+      next = Duration.ofNanos(System.nanoTime() - began);
+    }
+    assertThat(next).isGreaterThanOrEqualTo(Duration.ofMillis(200));
+  }
+
+  @Test
   void aTopicsSettingsRejectOnlyItsOwnPartOfARequest() throws IOException {
     CreateTopicRequest.Builder strict = CreateTopicRequest.newBuilder().setTopic("strict");
     strict.getSettingsBuilder().setMessageBytesMax(200).setCleanup(Cleanup.CLEANUP_COMPACT);

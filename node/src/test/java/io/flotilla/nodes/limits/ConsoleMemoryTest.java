@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
+import io.flotilla.client.TopicSettings;
 import io.flotilla.node.config.ConsoleConfig;
 import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.GrpcConfig;
@@ -88,6 +89,15 @@ class ConsoleMemoryTest {
     }
   }
 
+  @Test
+  void largeEventsAreListed() {
+    publish("large", 3, 1, 10 << 20);
+    assertThat(atOnce(1, to("events?topic=large")).get(0))
+        .contains("\"ended\":")
+        .doesNotContain(NO_ROOM);
+    await().until(ConsoleMemoryTest::noSearchRuns);
+  }
+
   private static boolean noSearchRuns() {
     return Thread.getAllStackTraces().keySet().stream()
         .noneMatch(thread -> thread.getName().startsWith("flotilla-console-stream"));
@@ -119,7 +129,10 @@ class ConsoleMemoryTest {
 
   private static void publish(String topic, int batches, int events, int bytes) {
     try (FlotillaClient client = FlotillaClient.builder(cluster.servers().get(0)).build()) {
-      client.admin().createTopic(NewTopic.of(topic, 1));
+      client
+          .admin()
+          .createTopic(
+              NewTopic.of(topic, 1).withSettings(TopicSettings.NONE.withMessageBytesMax(11 << 20)));
     }
     Event event = ClusterFixture.event("x".repeat(bytes)).toBuilder().setTimestampUnixMs(1).build();
     var encoded =

@@ -1,5 +1,6 @@
 package io.flotilla.client.internal.publish;
 
+import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.Murmur2;
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClientException;
@@ -87,11 +88,14 @@ public final class BatchingProducer implements Producer {
     Instant time = event.timestamp();
     long timestamp = time == null ? System.currentTimeMillis() : time.toEpochMilli();
     int bodySize = EventEncoder.bodySize(event, timestamp);
-    long cost = cost(bodySize);
-    if (cost > context.budget().total() || cost > ProducerOptions.BATCH_BYTES_MAX) {
+
+    if (bodySize > BatchLimits.MESSAGE_BYTES_MAX) {
       return refused(
           ErrorReason.ERROR_REASON_EVENT_TOO_LARGE,
-          "the event has " + bodySize + " bytes, more than a buffer or batch may hold");
+          "the event has "
+              + bodySize
+              + " bytes, and no topic takes more than "
+              + BatchLimits.MESSAGE_BYTES_MAX);
     }
     try {
       int partitions = partitions(topic);

@@ -21,10 +21,6 @@ final class BufferBudget {
     this.free = bytes;
   }
 
-  long total() {
-    return total;
-  }
-
   synchronized long used() {
     return total - free;
   }
@@ -85,7 +81,7 @@ final class BufferBudget {
     }
 
     private boolean fits(long bytes) {
-      return free - bytes >= (failing ? total : held) / 4;
+      return free == total || free - bytes >= (failing ? total : held) / 4;
     }
 
     /**

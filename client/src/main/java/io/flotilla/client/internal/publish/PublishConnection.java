@@ -168,7 +168,7 @@ final class PublishConnection
             .setMessage(
                 "a payload of "
                     + batch.getEncoded().getPayload().size()
-                    + " bytes is over the node's batch.max-bytes of "
+                    + " bytes is over the node's limit of "
                     + batchBytesMax);
     return PublishStreamResponse.newBuilder()
         .setReject(Reject.newBuilder().setBatchId(batch.getBatchId()).setFailure(failure))
@@ -253,7 +253,10 @@ final class PublishConnection
         context.batchBytesMax(response.getOpened().getBatchBytesMax());
         synchronized (this) {
           opened = true;
-          batchBytesMax = response.getOpened().getBatchBytesMax();
+          batchBytesMax =
+              Math.max(
+                  response.getOpened().getBatchBytesMax(),
+                  response.getOpened().getLargeBatchBytesMax());
         }
         window(response.getOpened().getWindow());
       }

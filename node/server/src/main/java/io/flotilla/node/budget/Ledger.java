@@ -1,6 +1,7 @@
 package io.flotilla.node.budget;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.model.Time;
 import java.util.Collections;
 import java.util.Comparator;
@@ -108,6 +109,10 @@ final class Ledger {
     boolean large = amount > SMALL_BYTES_MAX;
     long idle = pool == Pool.FORWARDS ? 0 : held(root, Pool.STREAMS);
     long limit = limit(pool) - (large ? (limit(pool) - idle) / 4 : 0);
+    if (amount > BatchLimits.LARGE_BYTES) {
+      // It may take half of that quarter. In a busy pool, it would otherwise never find a gap.
+      limit += Math.min(amount - BatchLimits.LARGE_BYTES, (bytesMax - idle) / 8);
+    }
     boolean fits = !leaf.closed && leaf.caller.orphanedBytes <= (large ? bytesMax / 4 : bytesMax);
     while (fits) {
       Share full = full(leaf, pool, amount, limit);

@@ -20,22 +20,26 @@ import org.jspecify.annotations.Nullable;
  * @param served for batches that are being decoded or sent
  * @param relayed for batches that other nodes have announced
  * @param ahead for what other nodes may send unannounced. Nothing waits here
+ * @param arriving for large requests of Kafka clients, until they are complete
  */
-public record ReadCapacity(Limit served, Limit relayed, Limit ahead) {
+public record ReadCapacity(Limit served, Limit relayed, Limit ahead, Limit arriving) {
 
   private static final long OVERTAKEN_PER_STALL = 500;
   private static final long OVERTAKEN_MAX = 2_000;
 
-  /** The capacity of a new caller. Each of the three limits has this size. */
+  /** The capacity of a new caller. Each of its limits has this size. */
   public static ReadCapacity of(LongSupplier bytesMax) {
     Supplier<Limit> limit = () -> new Limit(new CallerQueue(bytesMax));
-    return new ReadCapacity(limit.get(), limit.get(), limit.get());
+    return new ReadCapacity(limit.get(), limit.get(), limit.get(), limit.get());
   }
 
   /** The capacity for another connection of the same caller. */
   ReadCapacity newConnection() {
     return new ReadCapacity(
-        new Limit(served.queue), new Limit(relayed.queue), new Limit(ahead.queue));
+        new Limit(served.queue),
+        new Limit(relayed.queue),
+        new Limit(ahead.queue),
+        new Limit(arriving.queue));
   }
 
   /**

@@ -15,7 +15,8 @@ import java.util.List;
  *     for a node that joins, {@code node.grpc-port} or else 9095. Set it if the port that clients
  *     connect to is mapped to another one, as with containers.
  * @param messageBytesMax Largest message with events that is received, after decompression. Default
- *     16 MiB. Raise it for larger unary publishes; one caller may then take more memory.
+ *     16 MiB. Raise it for larger unary publishes; one caller may then take more memory. Keep it
+ *     above the largest event.
  * @param headerBytesMax Maximum size of a call's metadata (headers). A call that far exceeds it
  *     closes its connection. Default 64 KiB. Raise it if a proxy or service mesh adds long tokens
  *     or certificates.

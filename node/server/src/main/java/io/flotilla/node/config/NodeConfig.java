@@ -30,9 +30,10 @@ import java.util.Set;
  *     to a cluster.
  * @param joins Whether this node joins: {@code cluster.nodes} does not list it. It is not a key of
  *     its own.
- * @param batchBytesMax Largest payload of a batch, and largest event before compression. Use the
- *     same value on each node. Key {@code batch.max-bytes}. Default 1 MiB. Raise it together with
- *     {@code raft.entry-bytes-max} for larger events.
+ * @param batchBytesMax Largest payload of a batch, and largest event before compression, unless a
+ *     topic's {@code message.bytes.max} allows more. Use the same value on each node. Key {@code
+ *     batch.max-bytes}. Default 1 MiB. Raise it together with {@code raft.entry-bytes-max} for
+ *     larger events in all topics.
  */
 public record NodeConfig(
     int id,

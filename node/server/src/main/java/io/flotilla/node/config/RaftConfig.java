@@ -20,9 +20,10 @@ import java.util.List;
  * @param electionTimeoutMax Longest election timeout. Each follower picks a random timeout, so that
  *     two rarely start an election at the same time. Default 1400 ms. Change it together with
  *     {@code raft.election-timeout-min}.
- * @param entryBytesMax Largest Raft entry; it must hold the largest batch. Default 2 MiB. Raise it
- *     on all nodes before {@code batch.max-bytes}; each Raft group then takes more direct memory.
- *     Lower it after that setting: a node does not start while its logs have larger entries.
+ * @param entryBytesMax Largest Raft entry; it must hold {@code batch.max-bytes}. Larger batches
+ *     take several entries. Default 2 MiB. Raise it on all nodes before {@code batch.max-bytes};
+ *     each Raft group then takes more direct memory. Lower it after that setting: a node does not
+ *     start while its logs have larger entries.
  * @param segmentBytes Largest file of a Raft log. Whole files are purged. Files are smaller where
  *     many groups share {@code memory.raft-cache}. Default 16 MiB. Lower it to purge in smaller
  *     steps.

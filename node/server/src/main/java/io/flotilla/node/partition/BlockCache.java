@@ -1,6 +1,7 @@
 package io.flotilla.node.partition;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.core.log.EvictedBlocks;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -68,6 +69,7 @@ public final class BlockCache implements AutoCloseable {
   /** Guarded by the cache's lock. */
   private static final class Entry {
     final String user;
+    final long countedBytes;
     final Set<Runnable> signals = new HashSet<>();
     long bytes;
     long sinceNanos;
@@ -76,7 +78,8 @@ public final class BlockCache implements AutoCloseable {
     @Nullable List<StoredBatch> batches;
     @Nullable RuntimeException fault;
 
-    Entry(String user, long bytes) {
+    Entry(String user, long bytes, long countedBytes) {
+      this.countedBytes = countedBytes;
       this.user = user;
       this.bytes = bytes;
     }
@@ -168,10 +171,12 @@ public final class BlockCache implements AutoCloseable {
     if (threads.isShutdown()) {
       throw FlotillaException.notLeader("this node is stopping", null);
     }
-    if (!capacity.tryAcquire(user, block.bytes())) {
+    // A block with a large event would otherwise wait until nobody else reads.
+    long counted = Math.min(block.bytes(), Math.max(BatchLimits.LARGE_BYTES, bytesMax / 2));
+    if (!capacity.tryAcquire(user, counted)) {
       return null;
     }
-    Entry entry = new Entry(user, block.bytes());
+    Entry entry = new Entry(user, block.bytes(), counted);
     entry.sinceNanos = time.nanos();
     entry.load = threads.submit(() -> load(block, entry));
     held.put(key, entry);
@@ -249,7 +254,7 @@ public final class BlockCache implements AutoCloseable {
       return;
     }
     held.remove(key);
-    capacity.release(entry.user, entry.bytes);
+    capacity.release(entry.user, entry.countedBytes);
     if (entry.batches != null) {
       entry.bytes += (long) OBJECT_BYTES * entry.batches.size();
       idle.put(key, entry);

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.budget.Budget;
 import io.flotilla.node.core.machine.CommandKind;
+import io.flotilla.node.core.machine.CommandPieces;
 import io.flotilla.node.metrics.TrafficMeters;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -21,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -61,6 +63,9 @@ final class GroupCommitter {
    */
   private static final long PIPELINED_BYTES_MAX =
       (long) CommitDelay.PIPELINED_MAX * ENTRY_BYTES_MIN;
+
+  /** A piece of a large command fits into an entry that topics share. */
+  private static final int PIECE_BYTES = SHARED_ENTRY_BYTES_MAX - (1 << 10);
 
   /** Bytes that a partition may add to entries in each turn. */
   private static final int TURN_BYTES = 64 << 10;
@@ -198,11 +203,33 @@ final class GroupCommitter {
   CompletableFuture<AppendOutcome> submit(
       PartitionCommand wanted, Supplier<@Nullable FlotillaException> closed) {
     int bytes = wanted.getSerializedSize() + COMMAND_OVERHEAD;
-    if (bytes > entryBytesMax) { // Its entry would fail, and with it the barriers of others.
+    if (bytes <= entryBytesMax) {
+      return enqueue(wanted, List.of(pending(wanted)), closed);
+    }
+    if (!CommandPieces.maySplit(wanted)) { // Its entry would fail, and with it others' barriers.
       return CompletableFuture.failedFuture(ProposalException.tooLarge(bytes, entryBytesMax));
     }
-    Pending pending =
-        new Pending(wanted, bytes + CommandKind.of(wanted).applyBytes(), new CompletableFuture<>());
+    long id = ThreadLocalRandom.current().nextLong();
+    var pieces = CommandPieces.split(wanted, Math.min(PIECE_BYTES, entryBytesMax / 2), id);
+    return enqueue(wanted, pieces.stream().map(GroupCommitter::pending).toList(), closed)
+        .thenApply(
+            outcome -> {
+              if (outcome.getError() == CommandPieces.INCOMPLETE) {
+                throw FlotillaException.notLeader("the leader changed during a large batch", null);
+              }
+              return outcome;
+            });
+  }
+
+  private static Pending pending(PartitionCommand command) {
+    long bytes =
+        CommandKind.of(command).applyBytes() + command.getSerializedSize() + COMMAND_OVERHEAD;
+    return new Pending(command, bytes, new CompletableFuture<>());
+  }
+
+  /** Queues a command or its pieces, with nothing between them. The last has the outcome. */
+  private CompletableFuture<AppendOutcome> enqueue(
+      PartitionCommand wanted, List<Pending> parts, Supplier<@Nullable FlotillaException> closed) {
     synchronized (this) {
       FlotillaException refused = closed.get();
       if (refused != null) {
@@ -216,12 +243,14 @@ final class GroupCommitter {
         queues.put(turn.partition, turn);
         turns.add(turn);
       }
-      turn.queue.add(pending);
-      queuedBytes += pending.bytes();
+      for (Pending part : parts) {
+        turn.queue.add(part);
+        queuedBytes += part.bytes();
+      }
     }
     Budget.afterTask(this::pump); // The request may have more batches for this group.
 
-    return pending.future;
+    return parts.get(parts.size() - 1).future;
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.flotilla.node.partition;
 
 import io.flotilla.batch.BatchCodec;
+import io.flotilla.batch.BatchLimits;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.types.v1.EventBatch;
@@ -31,23 +32,28 @@ record InFlightBytes(Slots partition, Slots node) {
 
   /** Reserves the bytes if they fit. A batch always fits if nothing else is reserved. */
   boolean tryTake(String user, long bytes) {
-    if (!partition.tryAcquire(user, bytes)) {
+    if (!partition.tryAcquire(user, counted(bytes))) {
       return false;
     }
     if (!node.tryAcquire(user, bytes)) {
-      partition.release(user, bytes);
+      partition.release(user, counted(bytes));
       return false;
     }
     return true;
   }
 
   void giveBack(String user, long bytes) {
-    partition.release(user, bytes);
+    partition.release(user, counted(bytes));
     node.release(user, bytes);
   }
 
   /** Runs the signal once, when the user has room; immediately if it already has. */
   void awaitCapacity(String user, long bytes, Runnable signal) {
-    partition.awaitCapacity(user, bytes, () -> node.awaitCapacity(user, bytes, signal));
+    partition.awaitCapacity(user, counted(bytes), () -> node.awaitCapacity(user, bytes, signal));
+  }
+
+  /** A large batch would otherwise need an idle partition. The node's limit counts all of it. */
+  private static long counted(long bytes) {
+    return Math.min(bytes, BatchLimits.LARGE_BYTES);
   }
 }

@@ -83,7 +83,7 @@ class BudgetSharesTest {
     Holding first = user("anna").hold(Pool.HEAP);
     Holding second = user("anna").hold(Pool.HEAP);
     assertThat(first.addOrClose(40 * MIB)).isTrue();
-    assertThat(second.addOrClose(10 * MIB)).isTrue();
+    assertThat(second.addOrClose(19 * MIB)).isTrue();
 
     assertThat(user("anna").hold(Pool.HEAP).addOrClose(11 * MIB)).isFalse();
     assertThat(second.addOrClose(11 * MIB)).isFalse();
@@ -105,7 +105,16 @@ class BudgetSharesTest {
 
     assertThat(user("anna").hold(Pool.HEAP).tryAdd(10 * MIB)).isTrue();
 
-    assertThat(disconnected).hasSize(11).containsOnly("mallory");
+    assertThat(disconnected).hasSize(3).containsOnly("mallory");
+  }
+
+  @Test
+  void aLargeEventNeedsOnlyASmallGapAndLeavesRoomForSmallRequests() {
+    Holding held = user("anna").hold(Pool.HEAP);
+    held.add(58 * MIB);
+    assertThat(held.tryAdd(12 * MIB)).isTrue();
+    assertThat(held.tryAdd(3 * MIB)).isFalse();
+    assertThat(held.tryAdd(100)).isTrue();
   }
 
   @Test

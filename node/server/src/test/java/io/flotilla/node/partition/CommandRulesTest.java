@@ -152,7 +152,8 @@ class CommandRulesTest extends PartitionSetFixture {
   @Test
   void commitsDoNotWaitForTheLimitOfPublishers() {
     lead(FeatureLevel.newest());
-    assertThat(led().inFlight(CommandKind.Limit.EVENTS).tryTake("", 1L << 40)).isTrue();
+    assertThat(led().inFlight(CommandKind.Limit.EVENTS).partition().tryAcquire("", 1L << 40))
+        .isTrue();
     assertThat(rejected(CommandRulesTest::home))
         .isEqualTo(Map.of(ERROR_REASON_THROTTLED, Set.of("append")));
   }

@@ -53,6 +53,10 @@ final class WaitNote implements AutoCloseable {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    } catch (IllegalStateException e) {
+      if (closed.getCount() > 0) { // Otherwise the command has ended, and closed its client.
+        throw e;
+      }
     }
   }
 

@@ -55,12 +55,7 @@ final class ImportBuffer {
     for (StoredBatch batch : Iterables.concat(Iterables.transform(batches, this::parts))) {
       if (BatchOffsets.next(batch) > copy.needed()) {
         int size = batch.getSerializedSize() + Long.BYTES;
-        if (size + OVERHEAD_BYTES > context.entryBytesMax()) {
-          throw new FlotillaException(
-              ErrorReason.ERROR_REASON_EVENT_TOO_LARGE,
-              "the batch at offset %d of %s has %d bytes: raise raft.entry-bytes-max on all nodes"
-                  .formatted(batch.getBaseOffset(), copy, size));
-        }
+
         open(copy, size).command.addBatches(batch).setEndOffset(BatchOffsets.next(batch));
         copy.next = BatchOffsets.next(batch);
       }
@@ -71,9 +66,10 @@ final class ImportBuffer {
     }
   }
 
-  /** Compaction can make a batch larger than any Raft entry. */
+  /** Compaction can make a batch larger than any message between nodes. */
   private List<StoredBatch> parts(StoredBatch batch) {
-    return batch.getSerializedSize() + Long.BYTES + OVERHEAD_BYTES > context.entryBytesMax()
+    return batch.getOffsetDeltasCount() > 0
+            && batch.getSerializedSize() + Long.BYTES + OVERHEAD_BYTES > context.entryBytesMax()
         ? StoredBatches.split(batch, context.commandBytes())
         : List.of(batch);
   }

@@ -123,7 +123,7 @@ public record RestorePlan(RestoreJob job, SavedCluster saved, List<CatalogTopic>
     }
     if (saved.catalog().getBatchBytesMax() > context.batchBytesMax()) {
       job.addWarnings(
-          "batch.max-bytes was %d, and is %d here: raise it, or the largest events cannot be read"
+          "batch.max-bytes was %d, and is %d here: new events of that size need message.bytes.max"
               .formatted(saved.catalog().getBatchBytesMax(), context.batchBytesMax()));
     }
     return job.build();

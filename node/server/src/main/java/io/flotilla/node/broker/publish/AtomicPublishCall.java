@@ -72,7 +72,7 @@ final class AtomicPublishCall {
     this.request = request;
     this.context = context;
     node.transactions().requireLevel();
-    AtomicWrites.check(request, node.limits());
+    AtomicWrites.check(request, node.limits().widest());
     long keepMs = request.getKeepMs() == 0 ? KEEP_MS_DEFAULT : request.getKeepMs();
     this.call =
         AtomicCall.newBuilder()

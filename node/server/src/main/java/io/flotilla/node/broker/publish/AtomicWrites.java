@@ -125,9 +125,14 @@ final class AtomicWrites {
     atomic.setCall(call);
     // All batches must fit into one message to the coordinator.
     int bytesMax = node.config().messageBytesMax() / 2;
+    for (Share share : shares.values()) {
+      int withOthers =
+          share.topic.limits(node.limits()).batchBytesMax() + node.limits().batchBytesMax();
+      bytesMax = Math.max(bytesMax, Math.min(withOthers, node.payloadBytesMax()));
+    }
     long bytes = 0;
     for (Map.Entry<PartitionId, Share> one : shares.entrySet()) {
-      EventBatch batch = encode(one.getValue().events, context);
+      EventBatch batch = encode(one.getValue().topic, one.getValue().events, context);
       bytes += batch.getPayload().size();
       if (bytes > bytesMax) {
         throw new FlotillaException(
@@ -193,8 +198,8 @@ final class AtomicWrites {
     return topic(to.getTopic(), to.getTopicId()).partition(to.getPartition());
   }
 
-  private EventBatch encode(List<Event> events, RequestContext context) {
-    BatchLimits limits = node.limits();
+  private EventBatch encode(TopicInfo topic, List<Event> events, RequestContext context) {
+    BatchLimits limits = topic.limits(node.limits());
     if (events.size() > limits.eventsMax()) {
       throw FlotillaException.invalid(
           "one partition may get "

@@ -30,6 +30,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -237,20 +238,37 @@ final class BatchAppend {
 
   /** Checks the events, which decompresses them. Returns them as they are to be stored. */
   private EventBatch content(TopicInfo topic, Partition partition) {
-    BatchLimits limits = sender.node.limits();
+    BatchLimits limits = topic.limits(sender.node.limits());
     boolean compresses =
         topic.compresses() && router.image().featureLevel() >= MetadataLimits.COMPRESSION_LEVEL;
     if (isKafka()) {
       EventBatch records = records(topic, limits);
-      return compresses ? partition.compression().compress(records) : records;
+      return compresses
+          ? charging(copyBytes(), () -> partition.compression().compress(records))
+          : records;
     }
     int plainBytes = batch.getEncoded().getUncompressedBytes();
-    return sender.context.during(
-        plainBytes > limits.uncompressedBytesMax() ? 0 : plainBytes, // The check rejects it.
+    boolean rejected = plainBytes > limits.uncompressedBytesMax();
+    return charging(
+        rejected ? 0 : Math.max(plainBytes, copyBytes()),
         () -> {
           PublishChecks.content(topic, batch, limits);
           EventBatch content = Encoding.of(batch, limits);
           return compresses ? partition.compression().compress(content) : content;
+        });
+  }
+
+  /** The heap that it takes to encode and compress a large batch. */
+  private long copyBytes() {
+    return batch.getSerializedSize() > BatchLimits.LARGE_BYTES ? 2L * batch.getSerializedSize() : 0;
+  }
+
+  private EventBatch charging(long bytes, Supplier<EventBatch> work) {
+    return sender.context.growing(
+        sender.node.overdraft(),
+        reserve -> {
+          reserve.accept(bytes);
+          return work.get();
         });
   }
 

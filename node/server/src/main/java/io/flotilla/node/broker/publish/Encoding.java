@@ -63,7 +63,7 @@ final class Encoding {
               + batch.getPayload().size()
               + " bytes, at most "
               + limits.batchBytesMax()
-              + " are allowed");
+              + " are allowed (message.bytes.max of the topic)");
     }
     return batch;
   }

@@ -67,7 +67,7 @@ final class PublishCall {
   }
 
   CompletableFuture<PublishResponse> run(PublishRequest request) {
-    PublishChecks.check(request, limits);
+    PublishChecks.check(request, limits.widest());
     CompletableFuture<Void> there =
         sender.node().onDemand().require(request.getTopic(), request.getTopicId(), context);
     if (request.hasProducer()) {
@@ -96,9 +96,13 @@ final class PublishCall {
 
   private CompletableFuture<PublishResponse> publish(PublishRequest request, TopicInfo topic) {
     PublishChecks.keys(topic, request.getEventsList());
+    BatchLimits allowed = topic.limits(limits);
+    if (request.getSerializedSize() > BatchLimits.LARGE_BYTES) {
+      context.account().reserve(request.getSerializedSize()); // The batches are a copy.
+    }
     List<Event> events =
         Encoding.traced(
-            request.getEventsList(), request.getSerializedSize(), context.trace(), limits);
+            request.getEventsList(), request.getSerializedSize(), context.trace(), allowed);
     int[] placed = place(request, topic, events);
     Map<Integer, List<Event>> shares = new LinkedHashMap<>();
     for (int i = 0; i < placed.length; i++) {
@@ -107,7 +111,7 @@ final class PublishCall {
     Map<Integer, EventBatch> encoded = new LinkedHashMap<>();
     shares.forEach(
         (partition, share) ->
-            encoded.put(topic.partition(partition).partition(), Encoding.encode(share, limits)));
+            encoded.put(topic.partition(partition).partition(), Encoding.encode(share, allowed)));
     TraceContext parent =
         context.trace() == null && traces.on() ? EventTraces.sampled(events) : context.trace();
     TraceSpan span = traces.publish(parent, topic.name(), events.size());

@@ -12,7 +12,7 @@ import java.util.concurrent.Semaphore;
 /**
  * The node's components that every publish needs. Thread-safe.
  *
- * @param overdraft lets one Kafka batch at a time be decompressed while the heap's pool is full
+ * @param overdraft lets one batch at a time be decompressed while the heap's pool is full
  */
 record PublishContext(
     Router router,
@@ -23,4 +23,11 @@ record PublishContext(
     PublishWindows windows,
     RequestMeters meters,
     Traces traces,
-    Semaphore overdraft) {}
+    Semaphore overdraft) {
+  private static final int ENVELOPE_BYTES = 512 << 10;
+
+  /** The most bytes of events that surely fit into one message to a node. */
+  int payloadBytesMax() {
+    return config.messageBytesMax() - ENVELOPE_BYTES;
+  }
+}

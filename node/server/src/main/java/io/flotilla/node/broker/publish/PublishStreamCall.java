@@ -179,6 +179,8 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
     Opened.Builder opened =
         Opened.newBuilder()
             .setBatchBytesMax(node.limits().batchBytesMax())
+            .setLargeBatchBytesMax(
+                Math.min(node.limits().widest().batchBytesMax(), node.payloadBytesMax()))
             .setWindow(windows.current(context.caller().name()));
     if (producer != null) {
       opened.setProducer(ProducerSessions.session(producer));

@@ -20,6 +20,7 @@ import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.v1.Ack;
 import io.flotilla.proto.v1.ProducerSession;
 import io.flotilla.proto.v1.PublishBatch;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -98,6 +99,13 @@ final class RecordAppend {
    * takes a new epoch for all partitions. Its open batches are then stored twice (its issue 4953).
    */
   private FlotillaException forClient(FlotillaException why) {
+    if (why.reason() == ErrorReason.ERROR_REASON_EVENT_TOO_LARGE
+        && new KafkaBatch(part.records()).count() > 1
+        && request.session().badBatches.keepsComing(part)) {
+      var marked = Map.of(RecordPublishApi.UNSPLITTABLE, "true");
+      return new FlotillaException(
+          why.reason(), String.valueOf(why.getMessage()), marked, null, null);
+    }
     return lower == FirstBatches.Lower.MAYBE
             && why.reason() == ErrorReason.ERROR_REASON_SEQUENCE_GAP
         ? FlotillaException.notLeader(
@@ -173,8 +181,9 @@ final class RecordAppend {
             ? ProducerSessions.presented(batch.getProducer(), context.caller())
             : null;
     forwarded = false;
+    long attemptNanos = System.nanoTime();
     BatchAppend append =
-        new BatchAppend(sender, batch, producer, span, leader -> forward(leader, batch))
+        new BatchAppend(sender, batch, producer, span, leader -> forward(leader, topic, batch))
             .sharing(permits)
             .start(CompletableFuture.completedFuture(topic));
     var unused =
@@ -187,6 +196,7 @@ final class RecordAppend {
     return append.result.exceptionallyCompose(
         thrown -> {
           FlotillaException why = StatusMapper.rejection(thrown);
+          request.session().badBatches.failed(why.reason(), System.nanoTime() - attemptNanos);
           if (why.reason() != ErrorReason.ERROR_REASON_THROTTLED || sent.isDone()) {
             return CompletableFuture.failedFuture(why);
           }
@@ -200,7 +210,10 @@ final class RecordAppend {
         });
   }
 
-  private CompletableFuture<Ack> forward(int leader, PublishBatch batch) {
+  private CompletableFuture<Ack> forward(int leader, TopicInfo topic, PublishBatch batch) {
+    // A batch that is far too large would break the stream, and its client would send it again.
+    topic.requireFits(part.records().size());
+    new KafkaBatch(part.records()).checkSize(topic.limits(sender.node().limits()));
     forwarded = true;
     return proxies.send(leader, context, batch);
   }

@@ -24,9 +24,18 @@ public final class RecordPublishApi {
   /** The key in the metadata of MISSING_KEY whose value is the index of the event. */
   public static final String EVENT_INDEX = "event_index";
 
+  /** A key in the metadata of EVENT_TOO_LARGE: the client tries in vain to split the batch. */
+  public static final String UNSPLITTABLE = "unsplittable";
+
   /** What one connection remembers between its requests. */
   public static final class Session {
     final FirstBatches firstBatches = new FirstBatches(Time.SYSTEM);
+    final BadBatches badBatches = new BadBatches(Time.SYSTEM);
+
+    /** How long the connection must pause, because of the batches that were rejected. */
+    public long pauseMs() {
+      return badBatches.pauseMs();
+    }
   }
 
   /** The bytes that were sent for one partition. They must not change. */

@@ -107,9 +107,10 @@ public record LeaderSchedules(
     if (!event.hasTimestampUnixMs()) {
       event = event.toBuilder().setTimestampUnixMs(dueMs).build();
     }
-    BatchCodec.checkEvent(event, limits);
-    EventBatch batch = BatchCodec.encode(List.of(event), Compression.COMPRESSION_NONE);
     TopicInfo topic = router.image().topic(partition.id().topicId());
+    BatchCodec.checkEvent(event, topic == null ? limits : topic.limits(limits));
+    EventBatch batch = BatchCodec.encode(List.of(event), Compression.COMPRESSION_NONE);
+
     boolean compresses = topic != null && topic.compresses();
     command
         .getAddBuilder()

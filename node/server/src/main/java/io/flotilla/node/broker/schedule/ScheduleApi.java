@@ -78,7 +78,7 @@ public final class ScheduleApi {
     if (!request.hasEvent()) {
       throw FlotillaException.invalid("event is required");
     }
-    BatchCodec.checkEvent(request.getEvent(), limits);
+    BatchCodec.checkEvent(request.getEvent(), limits.widest());
     if (request.getDueCase() == ScheduleEventRequest.DueCase.DUE_NOT_SET) {
       throw FlotillaException.invalid("publish_at_unix_ms or delay_ms is required");
     }
@@ -104,6 +104,10 @@ public final class ScheduleApi {
           "the event has no key, and topic \"" + topic.name() + "\" is compacted");
     }
     topic.requireFits(event.getSerializedSize());
+    BatchCodec.checkEvent(event, topic.limits(limits));
+    if (event.getSerializedSize() > BatchLimits.LARGE_BYTES) {
+      context.account().reserve(2L * event.getSerializedSize()); // It is encoded and compressed.
+    }
     Proposal.Builder change =
         Proposal.newBuilder().setEvent(traced(event, context)).setDelayMs(request.getDelayMs());
     change

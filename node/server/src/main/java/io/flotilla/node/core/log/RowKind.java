@@ -89,6 +89,8 @@ public enum RowKind {
   APPLIED_IMPORT(20, Restore.DROPS),
   /** During a restore: point (8), position (8) → an ImportTransactions that is staged. */
   STAGED_IMPORTS(21, Restore.DROPS),
+  /** Index (8) → the content of a CommandPiece. And nothing → the latest, without its content. */
+  COMMAND_PIECES(22, Restore.DROPS),
   ;
 
   /** What a restore from a backup does about a kind. RestoredRowsTest checks it. */

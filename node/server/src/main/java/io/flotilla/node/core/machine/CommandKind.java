@@ -102,6 +102,8 @@ public final class CommandKind {
       case DROP -> new CommandKind(Topic.ANY, CommandKind::leaveToTheMachine).costing(8 << 10);
       case SNAPSHOT_ROWS ->
           new CommandKind(Topic.ANY, CommandKind::leaveToTheMachine).sendableIf(true);
+      // The whole command was checked before it was split.
+      case PIECE -> new CommandKind(Topic.ANY, CommandPieces::apply);
       case COMMAND_NOT_SET ->
           throw FlotillaException.invalid("the command is of a kind this node does not know");
     };
@@ -156,6 +158,9 @@ public final class CommandKind {
   AppendOutcome apply(ApplyContext at, PartitionCommand command) {
     if (topic == Topic.WRITABLE) {
       RestoredTransactions.beforeWrite(at);
+    }
+    if (command.hasTrim() || command.hasCompact()) { // Pieces must not outlast the topic's events.
+      CommandPieces.discard(at);
     }
     return apply.apply(at, command);
   }

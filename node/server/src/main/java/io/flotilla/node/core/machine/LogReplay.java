@@ -62,6 +62,7 @@ public final class LogReplay {
     var at = new ApplyContext(log, rows, entry.getTimeUnixMs(), entry.getHistory(), 0, work);
     switch (command.getCommandCase()) {
       case APPEND,
+          PIECE,
           END_TRANSACTION,
           IMPORT_BATCHES,
           IMPORT_TRANSACTIONS,

@@ -1,5 +1,6 @@
 package io.flotilla.node.core.metadata;
 
+import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.Cleanup;
@@ -143,6 +144,17 @@ public record TopicInfo(
           "%d bytes are too large for topic \"%s\", whose max.message.bytes is %d"
               .formatted(bytes, name, messageBytesMax()));
     }
+    if (settings.hasMessageBytesMax() && bytes > BatchLimits.MESSAGE_BYTES_MAX) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_EVENT_TOO_LARGE,
+          "%d bytes are too large: no max.message.bytes allows more than %d"
+              .formatted(bytes, BatchLimits.MESSAGE_BYTES_MAX));
+    }
+  }
+
+  /** A node's limits, raised as far as this topic's setting needs. */
+  public BatchLimits limits(BatchLimits ofNode) {
+    return ofNode.allowing(settings.getMessageBytesMax());
   }
 
   /** Whether old events are deleted, by retention time and size or on request. */

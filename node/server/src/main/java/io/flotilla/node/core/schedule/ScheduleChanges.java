@@ -103,6 +103,9 @@ public final class ScheduleChanges {
     if (command.hasImportScheduled() && !log.mayImport(at.batch())) {
       return ApplyContext.outcome(ErrorReason.ERROR_REASON_POLICY_VIOLATION);
     }
+    if (command.hasPublishDue() && log.state().getSchedule().getWaitingBytes() > ENTRY_BYTES_MAX) {
+      at.batch().mayGrowLarge();
+    }
     AppendBatch.Builder due =
         AppendBatch.newBuilder()
             .setFirstSequence(Sequences.NONE)

@@ -1,6 +1,7 @@
 package io.flotilla.node.kafka.admin;
 
 import com.google.protobuf.Descriptors.Descriptor;
+import io.flotilla.batch.KafkaBatch;
 import io.flotilla.node.broker.Broker;
 import io.flotilla.node.broker.topic.CatalogApi;
 import io.flotilla.node.config.NodeConfig;
@@ -16,7 +17,7 @@ public final class AdminApis {
   private AdminApis() {}
 
   public static List<Api<?>> of(NodeConfig config, Broker broker) {
-    TopicConfigs configs = new TopicConfigs(config.batchBytesMax() + TopicConfigs.UNCOUNTED_BYTES);
+    TopicConfigs configs = new TopicConfigs(config.batchBytesMax() + KafkaBatch.UNCOUNTED_BYTES);
     return Stream.of(
             new TopicChanges(broker, configs, config.topics().partitions()).apis(),
             new ConfigReads(broker, configs, config).apis(),

@@ -22,11 +22,9 @@ import org.jspecify.annotations.Nullable;
  * and is reported as it was given: tools that compare it would otherwise set it again and again.
  * Pure.
  *
- * @param batchBytesMax the largest record batch that this node takes
+ * @param batchBytesMax the largest record batch of a topic that sets no limit
  */
 record TopicConfigs(int batchBytesMax) {
-  /** The bytes at the start of a record batch that {@code batch.max-bytes} does not count. */
-  static final int UNCOUNTED_BYTES = 21;
 
   /** The estimated heap of one topic's settings in a response. */
   static final long DESCRIBED_BYTES = 8 << 10;
@@ -120,13 +118,6 @@ record TopicConfigs(int batchBytesMax) {
 
   private Object parse(TopicSetting setting, String text, int replicas) {
     Object value = setting.parse(text);
-    if (setting.name().equals(TopicSetting.MESSAGE_BYTES) && (Integer) value > batchBytesMax) {
-      throw new ConfigException(
-          setting.name(),
-          value,
-          "the nodes take %d at most; raise batch.max-bytes on each of them"
-              .formatted(batchBytesMax));
-    }
     if (setting.name().equals(TopicSetting.IN_SYNC)
         && Math.min((Integer) value, replicas) > majority(replicas)) {
       throw new ConfigException(

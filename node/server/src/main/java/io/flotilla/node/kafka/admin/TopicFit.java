@@ -1,6 +1,7 @@
 package io.flotilla.node.kafka.admin;
 
 import io.flotilla.batch.BatchLimits;
+import io.flotilla.batch.KafkaBatch;
 import io.flotilla.kafka.wire.errors.ApiException;
 import io.flotilla.proto.v1.TopicSettings;
 import java.util.ArrayList;
@@ -21,7 +22,7 @@ public record TopicFit(int replicas, List<String> refusals, Map<String, String> 
   /** Judges the settings that a topic sets itself, for this many nodes with default settings. */
   public static TopicFit of(Map<String, String> settings, int replicationFactor, int nodes) {
     TopicConfigs configs =
-        new TopicConfigs(BatchLimits.defaults().batchBytesMax() + TopicConfigs.UNCOUNTED_BYTES);
+        new TopicConfigs(BatchLimits.defaults().batchBytesMax() + KafkaBatch.UNCOUNTED_BYTES);
     int replicas = replicasFor(replicationFactor, nodes);
     List<String> refusals = new ArrayList<>();
     int most = Math.min(nodes, REPLICAS_MAX);

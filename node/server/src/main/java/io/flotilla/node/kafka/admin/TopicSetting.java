@@ -153,8 +153,8 @@ public record TopicSetting(
             Range.atLeast(0),
             "message.max.bytes",
             "Our `message.bytes.max`. It limits a record batch, or one event of a gRPC"
-                + " client. The default follows from the nodes' `batch.max-bytes`. More is"
-                + " refused.",
+                + " client. The default follows from the nodes' `batch.max-bytes`. Any value is"
+                + " accepted, but a batch of over 16,000,000 bytes is refused.",
             field("message_bytes_max", same -> same, same -> same)),
         new TopicSetting(
             IN_SYNC,

@@ -21,6 +21,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,10 @@ public final class Connection implements Receiver {
 
   private static final int REQUESTS_MAX = 64;
   private static final int BYTES_MAX = 8 << 20;
+
+  /** More requests begin even during a pause, because others need their memory. */
+  private static final int PAUSED_BYTES_MAX = 1 << 20;
+
   private static final AtomicLong ACCEPTED = new AtomicLong();
 
   final Broker broker;
@@ -55,6 +61,7 @@ public final class Connection implements Receiver {
   private final Map<Class<?>, Object> states = new ConcurrentHashMap<>();
   private final CompletableFuture<@Nullable Void> gone = new CompletableFuture<>();
   private volatile @Nullable FlotillaException ending;
+  private final AtomicInteger pauses = new AtomicInteger();
   private long openBytes;
   private boolean opening;
   private boolean inputEnded;
@@ -173,17 +180,23 @@ public final class Connection implements Receiver {
       done.call.end();
     }
     FlotillaException why = ending;
+    boolean paused = pauses.get() > 0;
     if (why != null && (open.isEmpty() || !open.element().begun)) {
       close(why);
     } else if (inputEnded && open.stream().noneMatch(Exchange::outlivesItsClient)) {
       closed();
-    } else if (why == null && transport.isWritable()) {
+    } else if (why == null && transport.isWritable() && (!paused || openBytes > PAUSED_BYTES_MAX)) {
       beginDue();
     }
     // A step of a login decides how the next frame is read, and who pays for it.
     boolean login = opening || (!open.isEmpty() && Session.isSasl(open.getLast().api.key()));
     transport.pause(
-        closed || login || why != null || open.size() >= REQUESTS_MAX || openBytes >= BYTES_MAX);
+        closed
+            || paused
+            || login
+            || why != null
+            || open.size() >= REQUESTS_MAX
+            || openBytes >= BYTES_MAX);
   }
 
   private void send(Exchange done) {
@@ -254,6 +267,19 @@ public final class Connection implements Receiver {
   public void endAfterResponses(FlotillaException why) {
     ending = why;
     wake();
+  }
+
+  /** Reads and begins no requests for this long. Thread-safe. */
+  public void pauseFor(long ms) {
+    if (ms > 0) {
+      pauses.incrementAndGet();
+      CompletableFuture.delayedExecutor(ms, TimeUnit.MILLISECONDS, transport)
+          .execute(
+              () -> {
+                pauses.decrementAndGet();
+                pump();
+              });
+    }
   }
 
   /** A request that fails with this error gets no response. Thread-safe. */

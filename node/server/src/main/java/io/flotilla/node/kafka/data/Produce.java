@@ -118,6 +118,7 @@ public record Produce(RecordPublishApi publisher, TopologyApi topology) {
         .thenApplyAsync(
             published -> {
               endIfThrottled(published, call);
+              call.connection().pauseFor(all.session().pauseMs());
               return response(request, published);
             },
             call);
@@ -215,7 +216,11 @@ public record Produce(RecordPublishApi publisher, TopologyApi topology) {
           Errors.NOT_ENOUGH_REPLICAS;
       case ERROR_REASON_UNKNOWN_PRODUCER, ERROR_REASON_SEQUENCE_ABORTED ->
           Errors.UNKNOWN_PRODUCER_ID;
-      case ERROR_REASON_EVENT_TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
+      // After the usual error Java splits a batch, and may get the same one for ever (KAFKA-8350).
+      case ERROR_REASON_EVENT_TOO_LARGE ->
+          why.metadata().containsKey(RecordPublishApi.UNSPLITTABLE)
+              ? Errors.RECORD_LIST_TOO_LARGE
+              : Errors.MESSAGE_TOO_LARGE;
       case ERROR_REASON_CORRUPT_BATCH -> Errors.CORRUPT_MESSAGE;
       case ERROR_REASON_UNKNOWN_COMPRESSION -> Errors.UNSUPPORTED_COMPRESSION_TYPE;
       case ERROR_REASON_INVALID_ARGUMENT, ERROR_REASON_MISSING_KEY -> Errors.INVALID_RECORD;

@@ -1,6 +1,8 @@
 package io.flotilla.node.kafka.net;
 
+import com.google.common.primitives.Longs;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.budget.Account;
 import io.flotilla.node.budget.Budget;
 import io.flotilla.node.budget.Holding;
@@ -41,7 +43,10 @@ import org.jspecify.annotations.Nullable;
  * loop, except as {@link Transport} says.
  */
 final class FrameChannel extends ByteToMessageDecoder implements Transport {
-  private static final int FRAME_BYTES_MAX = 16 << 20;
+  /** Kafka's default of {@code socket.request.max.bytes}. */
+  private static final int FRAME_BYTES_MAX = 100 << 20;
+
+  private static final int FRAME_BYTES_ALWAYS = 16 << 20;
   private static final int ANONYMOUS_FRAME_BYTES_MAX = 512 << 10;
 
   /** The estimated heap of a request without its frame and its fields. */
@@ -70,6 +75,7 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
 
   private volatile boolean loggedIn;
   private @Nullable Receiver connection;
+  private @Nullable LargeFrame large;
   private long chargedBytes;
   private boolean paused;
   private boolean awaitsCapacity;
@@ -119,31 +125,89 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
     if (closing) {
       in.skipBytes(in.readableBytes());
     }
-    if (paused || awaitsCapacity || in.readableBytes() < Integer.BYTES) {
+    if (closing || paused || awaitsCapacity) {
       return;
     }
+    if (large == null && in.readableBytes() >= Integer.BYTES) {
+      decodeStart(in);
+    } else if (large != null) {
+      decodeRest(large, in);
+    }
+  }
+
+  private void decodeStart(ByteBuf in) {
     int length = in.getInt(in.readerIndex());
-    int max = loggedIn ? FRAME_BYTES_MAX : ANONYMOUS_FRAME_BYTES_MAX;
-    if (length < 0 || length > max) {
-      connection().close("a request has %d bytes; at most %d are allowed".formatted(length, max));
-    } else if (in.readableBytes() - Integer.BYTES >= length) {
-      Holding heap = account().hold(Pool.HEAP);
-      if (length >= Short.BYTES
-          && connection().waitsForOtherNodes(in.getShort(in.readerIndex() + Integer.BYTES))) {
-        heap.limitBy(Pool.FORWARDS);
-      }
-      if (heap.tryAddWithPart((long) length + CALL_BYTES)) {
+    int arrived = in.readableBytes() - Integer.BYTES;
+    short apiKey = arrived < Short.BYTES ? -1 : in.getShort(in.readerIndex() + Integer.BYTES);
+    if (length < 0 || (length > ANONYMOUS_FRAME_BYTES_MAX && length > frameBytesMax())) {
+      connection()
+          .close(
+              "a request has %d bytes; at most %d are allowed".formatted(length, frameBytesMax()));
+    } else if (arrived >= length) {
+      Holding heap = reserve(length, apiKey);
+      if (heap != null) {
         byte[] frame = new byte[length];
         in.skipBytes(Integer.BYTES).readBytes(frame);
         connection().receive(ByteBuffer.wrap(frame), heap);
-      } else {
-        awaitCapacity(true);
-        var unused =
-            channel
-                .eventLoop()
-                .schedule(() -> awaitCapacity(false), CAPACITY_PAUSE_MS, TimeUnit.MILLISECONDS);
+      }
+    } else if (length > BatchLimits.LARGE_BYTES && arrived >= Short.BYTES) {
+      in.skipBytes(Integer.BYTES);
+      large = new LargeFrame(length, apiKey, channel, socket);
+    }
+  }
+
+  /** A connection that holds half of a pool may be closed, so a frame stays below that. */
+  private long frameBytesMax() {
+    long pool = Math.min(budget.limit(Pool.HEAP), budget.limit(Pool.BUFFERS));
+    return loggedIn
+        ? Longs.constrainToRange(pool * 45 / 100, FRAME_BYTES_ALWAYS, FRAME_BYTES_MAX)
+        : ANONYMOUS_FRAME_BYTES_MAX;
+  }
+
+  private void decodeRest(LargeFrame begun, ByteBuf in) {
+    if (begun.awaitsTurn(in)) {
+      tryAgainSoon();
+    } else if (begun.collect(in)) {
+      Holding heap = reserve(begun.length, begun.apiKey);
+      if (heap != null) {
+        ByteBuffer frame = ByteBuffer.allocate(begun.length);
+        begun.copyTo(frame);
+        in.readBytes(frame);
+        releaseLarge();
+        connection().receive(frame.flip(), heap);
+      } else if (begun.isOverdue()) {
+        connection()
+            .close("a request of %d bytes finds no memory: raise the heap".formatted(begun.length));
       }
     }
+  }
+
+  private void releaseLarge() {
+    if (large != null) {
+      large.release();
+      large = null;
+    }
+  }
+
+  /** Charges the heap of a frame. Returns null if it has to wait. */
+  private @Nullable Holding reserve(int length, short apiKey) {
+    Holding heap = account().hold(Pool.HEAP);
+    if (connection().waitsForOtherNodes(apiKey)) {
+      heap.limitBy(Pool.FORWARDS);
+    }
+    if (heap.tryAddWithPart((long) length + CALL_BYTES)) {
+      return heap;
+    }
+    tryAgainSoon();
+    return null;
+  }
+
+  private void tryAgainSoon() {
+    awaitCapacity(true);
+    var unused =
+        channel
+            .eventLoop()
+            .schedule(() -> awaitCapacity(false), CAPACITY_PAUSE_MS, TimeUnit.MILLISECONDS);
   }
 
   private void awaitCapacity(boolean waits) {
@@ -307,6 +371,7 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
 
   private void closed() {
     closing = true;
+    releaseLarge();
     connection().closed();
     synchronized (this) {
       anonymous.close();

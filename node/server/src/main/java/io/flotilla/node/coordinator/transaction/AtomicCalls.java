@@ -11,7 +11,7 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -31,26 +31,29 @@ final class AtomicCalls {
 
   /**
    * Under overload, all running calls would time out, and so would their retries. So each call that
-   * takes this long lowers its user's limit by one, and each other call raises it. A call that has
-   * waited for another transaction says nothing about the load, and does neither.
+   * takes this long lowers its user's limit by its weight, and each other call raises it. A call
+   * that has waited for another transaction says nothing about the load, and does neither.
    */
   private static final Duration SLOW = Duration.ofMillis(TransactionMachine.CALL_MS_MAX / 2);
 
   private static final int RUNNING_MIN = 4;
+
+  /** The work follows the partitions. So a call counts once more for this many writes. */
+  private static final int WRITES_PER_CALL = 10;
 
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
   private record Call(CommitAtomic request, CompletableFuture<TransactionCallResponse> response) {}
 
   private static final class User {
-    /** The keys of calls, oldest first. The limit on unanswered requests bounds them. */
-    final Set<String> waiting = new LinkedHashSet<>();
+    /** The weights of calls by key, oldest first. The limit on unanswered requests bounds them. */
+    final Map<String, Integer> waiting = new LinkedHashMap<>();
 
     int running;
     int limit = RUNNING_MAX;
 
-    void adaptLimit(long callNanos) {
-      int change = callNanos > SLOW.toNanos() ? -1 : 1;
+    void adaptLimit(long callNanos, int weight) {
+      int change = callNanos > SLOW.toNanos() ? -weight : 1;
       limit = Ints.constrainToRange(limit + change, RUNNING_MIN, RUNNING_MAX);
     }
   }
@@ -103,25 +106,30 @@ final class AtomicCalls {
     CompletableFuture<Void> start = new CompletableFuture<>();
     CompletableFuture<TransactionCallResponse> response =
         start
-            .thenCompose(now -> turn(owner, key))
+            .thenCompose(now -> turn(owner, key, weight(request)))
             .thenCompose(
                 user ->
                     attempt(owner, user, request, false)
                         .whenComplete(
-                            (done, fault) -> shard.context.execute(() -> endTurn(owner, user))))
+                            (done, fault) ->
+                                shard.context.execute(() -> endTurn(owner, user, weight(request)))))
             .whenComplete((done, fault) -> calls.remove(key));
     calls.put(key, new Call(request, response));
     start.complete(null);
     return response;
   }
 
-  private CompletableFuture<User> turn(long owner, String key) {
+  private static int weight(CommitAtomic request) {
+    return 1 + request.getWritesCount() / WRITES_PER_CALL;
+  }
+
+  private CompletableFuture<User> turn(long owner, String key, int weight) {
     User user = users.computeIfAbsent(owner, any -> new User());
     if (user.running < user.limit) {
-      user.running++;
+      user.running += weight;
       return CompletableFuture.completedFuture(user);
     }
-    user.waiting.add(key);
+    user.waiting.put(key, weight);
     return turns
         .await(key, TransactionMachine.CALL_MS_MAX)
         .whenComplete((woken, fault) -> user.waiting.remove(key))
@@ -135,11 +143,12 @@ final class AtomicCalls {
             });
   }
 
-  private void endTurn(long owner, User user) {
-    user.running--;
+  private void endTurn(long owner, User user, int weight) {
+    user.running -= weight;
     while (user.running < user.limit && !user.waiting.isEmpty()) {
-      user.running++;
-      turns.wake(user.waiting.iterator().next());
+      Map.Entry<String, Integer> next = user.waiting.entrySet().iterator().next();
+      user.running += next.getValue();
+      turns.wake(next.getKey());
     }
     if (user.running == 0) {
       users.remove(owner);
@@ -156,7 +165,7 @@ final class AtomicCalls {
         .whenComplete(
             (done, fault) -> {
               if (!attempt.hasWaited() && !attempt.metPendingOffset()) {
-                user.adaptLimit(shard.context.time().nanos() - began);
+                user.adaptLimit(shard.context.time().nanos() - began, weight(request));
               }
               namesInUse.remove(name);
               shard.checkTimeout(name);

@@ -58,7 +58,9 @@ class SubscriptionsTest {
             null,
             recoveries,
             0,
-            List.of(), 0, none.producers(),
+            List.of(),
+            0,
+            none.producers(),
             none.backup());
     return subscriptions.topics(image, List.of("log-*")).stream().map(GroupTopic::getName).toList();
   }

@@ -71,9 +71,9 @@ class AtomicCallsTest {
   private CoordinatorNode node;
   private TransactionCoordinators coordinators;
 
-  /** One node, and a topic with three partitions. */
+  /** One node, and a topic with ninety partitions. */
   private static MetadataImage metadata() {
-    MetadataImage bare = CoordinatorNode.topics(1, 3, 0);
+    MetadataImage bare = CoordinatorNode.topics(1, 90, 0);
     var self = new NodeInfo(1, "a", "h", 1, 2, "", "1", false, 3, false, List.of(), null);
     List<String> peers = List.of("1.a");
     var group =
@@ -388,6 +388,24 @@ class AtomicCallsTest {
     assertThat(all.subList(400, 600))
         .filteredOn(one -> one.getNow("").equals("committed"))
         .hasSizeGreaterThan(80);
+  }
+
+  @Test
+  void callsWithManyPartitionsAlsoCommitUnderOverload() {
+    holds = PartitionCommand::hasAppend;
+    var writes =
+        IntStream.range(0, 90).mapToObj(AtomicCallsTest::event).toArray(PartitionCommand[]::new);
+    List<CompletableFuture<String>> all = new ArrayList<>();
+    for (int step = 0; step < 120; step++) { // Two calls a second, and sixty writes.
+      all.add(call(ANN, step, writes));
+      pass(490);
+      for (int i = 0; i < 30 && !held.isEmpty(); i++) {
+        held.remove().run();
+      }
+    }
+    assertThat(all.subList(40, 100))
+        .filteredOn(one -> one.getNow("").equals("committed"))
+        .hasSizeGreaterThan(15);
   }
 
   @Test

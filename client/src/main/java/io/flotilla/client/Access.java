@@ -2,6 +2,7 @@ package io.flotilla.client;
 
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
+import io.flotilla.proto.v1.AlterUserRequest;
 import java.util.List;
 
 /**
@@ -72,6 +73,9 @@ public interface Access {
    * @param who a user, {@code role:NAME} for each user with the role, or {@code *} for each user
    */
   void changeQuota(String who, Quota change);
+
+  /** Makes several changes to a user, all or none. For a new token, use {@link #createToken}. */
+  void alterUser(AlterUserRequest change);
 
   /** Deletes a user with its tokens and rules. */
   void deleteUser(String user);

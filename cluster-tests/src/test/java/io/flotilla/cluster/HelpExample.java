@@ -31,6 +31,8 @@ record HelpExample(String text) {
     FOLDER,
     /** It is about backups. The module node runs it, in BackupCommandsTest. */
     BACKUP,
+    /** It needs the description of a Kafka cluster. MigrateCommandsTest has one. */
+    MIGRATION,
     /** It starts a cluster of its own, kills a leader, and ends. */
     THROW_AWAY
   }
@@ -86,6 +88,7 @@ record HelpExample(String text) {
           words.contains("token") || words.contains("tokens") ? Kind.SECURED : Kind.NODES;
       case "operation" -> words.contains("drain-4") ? Kind.NODES : Kind.RESPONSES;
       case "certs", "security", "user", "acl", "login", "logout" -> Kind.SECURED;
+      case "migrate" -> Kind.MIGRATION;
       case "demo" -> Kind.THROW_AWAY;
       case "subscribe", "work", "top" -> ends(words) ? Kind.RESPONSES : Kind.GOES_ON;
       default -> words.contains("--watch") ? Kind.GOES_ON : Kind.RESPONSES;

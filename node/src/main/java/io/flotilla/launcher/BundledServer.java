@@ -1,11 +1,15 @@
 package io.flotilla.launcher;
 
 import io.flotilla.cli.local.Server;
+import io.flotilla.client.TopicSettings;
+import io.flotilla.client.internal.admin.TopicWire;
+import io.flotilla.migration.MigrationPlan;
 import io.flotilla.node.ConfigCheck;
 import io.flotilla.node.FolderTools;
 import io.flotilla.node.broker.backup.OfflineBackups;
 import io.flotilla.node.config.ConfigException;
 import io.flotilla.node.config.ConfigLoader;
+import io.flotilla.node.kafka.migrate.MigrationCheck;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.StoredBatch;
 import io.flotilla.proto.v1.BackupSource;
@@ -94,5 +98,15 @@ public final class BundledServer implements Server {
     } catch (FlotillaException | ConfigException e) {
       throw new IllegalStateException(e.getMessage(), e);
     }
+  }
+
+  @Override
+  public MigrationPlan planMigration(List<String> lines, int nodes) {
+    return MigrationCheck.plan(lines, nodes);
+  }
+
+  @Override
+  public TopicSettings settings(io.flotilla.proto.v1.TopicSettings planned) {
+    return TopicWire.settings(planned);
   }
 }

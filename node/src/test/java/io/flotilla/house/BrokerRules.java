@@ -35,7 +35,8 @@ final class BrokerRules {
   /** The entry classes, and the types that a listener passes to them or implements. */
   private static final String ENTRIES =
       ".*\\.(Broker|\\w+Api(\\$.*)?|Admission|Arrival|Credentials|Caller|CallAccount|HeldCall"
-          + "|ConnectionLogins(\\$.*)?|Login|RequestStream|ResponseStream|StatusMapper)";
+          + "|ConnectionLogins(\\$.*)?|Login|RequestStream|ResponseStream|StatusMapper"
+          + "|OfflineChecks)";
 
   @ArchTest
   static final ArchRule membershipDoesNotLookUp =

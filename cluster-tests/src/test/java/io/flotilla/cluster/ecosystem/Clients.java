@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -77,8 +78,13 @@ record Clients(Map<String, Object> settings) {
 
   /** All that the topic has now. */
   List<ConsumerRecord<String, String>> read(String topic) {
+    return read(Set.of(topic));
+  }
+
+  List<ConsumerRecord<String, String>> read(Set<String> topics) {
     try (KafkaConsumer<String, String> consumer = consumer()) {
-      Map<TopicPartition, Long> ends = consumer.endOffsets(assign(consumer, topic));
+      Map<TopicPartition, Long> ends =
+          consumer.endOffsets(assign(consumer, topics.toArray(String[]::new)));
       return poll(
           consumer,
           read ->
@@ -96,11 +102,15 @@ record Clients(Map<String, Object> settings) {
     }
   }
 
-  static List<TopicPartition> assign(KafkaConsumer<String, String> consumer, String topic) {
-    Await.until("there is a topic " + topic, SOON, () -> consumer.listTopics().containsKey(topic));
+  static List<TopicPartition> assign(KafkaConsumer<String, String> consumer, String... topics) {
+    Await.until(
+        "there are the topics " + List.of(topics),
+        SOON,
+        () -> consumer.listTopics().keySet().containsAll(List.of(topics)));
     List<TopicPartition> partitions =
-        consumer.partitionsFor(topic).stream()
-            .map(each -> new TopicPartition(topic, each.partition()))
+        Stream.of(topics)
+            .flatMap(topic -> consumer.partitionsFor(topic).stream())
+            .map(each -> new TopicPartition(each.topic(), each.partition()))
             .toList();
     consumer.assign(partitions);
     consumer.seekToBeginning(partitions);

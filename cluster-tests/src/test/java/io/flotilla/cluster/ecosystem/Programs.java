@@ -44,6 +44,7 @@ final class Programs implements BeforeEachCallback, AfterEachCallback {
           Map.entry(
               "kafka-reassign-partitions.sh",
               "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"),
+          Map.entry("kafka-dump-log.sh", "org.apache.kafka.tools.DumpLogSegments"),
           Map.entry("kafka-acls.sh", "org.apache.kafka.tools.AclCommand"),
           Map.entry("kafka-get-offsets.sh", "org.apache.kafka.tools.GetOffsetShell"),
           Map.entry("kafka-console-consumer.sh", "org.apache.kafka.tools.consumer.ConsoleConsumer"),
@@ -118,13 +119,18 @@ final class Programs implements BeforeEachCallback, AfterEachCallback {
 
   /** Starts one broker of Kafka, after {@link #installKafka}, and does not wait. */
   void startKafka(int port) throws IOException {
+    startKafka(port, "PLAINTEXT", "", "");
+  }
+
+  void startKafka(int port, String protocol, String settings, String formatOptions)
+      throws IOException {
     write(
         "server.properties",
         """
         process.roles=broker,controller
         node.id=1
         controller.quorum.voters=1@127.0.0.1:%2$d
-        listeners=PLAINTEXT://127.0.0.1:%1$d,CONTROLLER://127.0.0.1:%2$d
+        listeners=%3$s://127.0.0.1:%1$d,CONTROLLER://127.0.0.1:%2$d
         controller.listener.names=CONTROLLER
         log.dirs=kafka-data
         log.cleaner.dedupe.buffer.size=4000000
@@ -135,8 +141,13 @@ final class Programs implements BeforeEachCallback, AfterEachCallback {
         transaction.state.log.num.partitions=1
         group.initial.rebalance.delay.ms=0
         """
-            .formatted(port, FreePorts.take()));
-    run("kafka-storage.sh format -c server.properties --cluster-id=" + Uuid.randomUuid());
+                .formatted(port, FreePorts.take(), protocol)
+            + settings);
+    run(
+        "kafka-storage.sh format -c server.properties --cluster-id="
+            + Uuid.randomUuid()
+            + " "
+            + formatOptions);
     start("kafka-server-start.sh server.properties");
   }
 

@@ -306,7 +306,8 @@ class KafkaSettingsTest {
         (settings, fit) -> {
           var created = admin.createTopics(List.of(topic("fit" + settings.hashCode(), settings)));
           assertThat(outcome(created.all())).startsWith(fit ? "NONE" : "INVALID_CONFIG");
-          assertThat(TopicFit.of(settings, 1, 1).refusals()).hasSize(fit ? 0 : 1);
+          TopicFit judged = TopicFit.of(settings, 1, 1);
+          assertThat(judged.refusals().isEmpty() && judged.conflict().isEmpty()).isEqualTo(fit);
         });
     assertThat(IntStream.rangeClosed(1, 6).map(asked -> TopicFit.of(Map.of(), asked, 6).replicas()))
         .containsExactly(1, 3, 3, 5, 5, 6);

@@ -14,6 +14,7 @@ import io.flotilla.cli.doctor.DoctorCommand;
 import io.flotilla.cli.doctor.ExplainGroupCommand;
 import io.flotilla.cli.group.GroupCommand;
 import io.flotilla.cli.local.UpCommand;
+import io.flotilla.cli.migrate.MigrateCommands;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.publish.PublishCommand;
 import io.flotilla.cli.scheduled.ScheduledCommands;
@@ -122,6 +123,7 @@ final class FlotillaCommand {
             "backup",
             "Backs the cluster up continuously, to S3 or a folder.",
             () -> BackupCommands.table())
+        .with("migrate", "Checks and prepares a move from Kafka.", () -> MigrateCommands.table())
         .with(
             "operation",
             "Lists, watches and cancels restores, drains and other moves of replicas.",

@@ -198,6 +198,14 @@ public record AccessCalls(UnaryCalls unary, Duration timeout) implements Access 
     alter(request);
   }
 
+  @Override
+  public void alterUser(AlterUserRequest change) {
+    if (change.getCreateToken()) {
+      throw new IllegalArgumentException("use createToken for a new token");
+    }
+    alter(change.toBuilder());
+  }
+
   private void alter(AlterUserRequest.Builder change) {
     AlterUserRequest request = change.build();
     var unused = call(s -> s.alterUser(request), Repeat.IDEMPOTENT);

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Converts new topics, their results and their settings between the public records and the
  * protocol. Stateless.
  */
-final class TopicWire {
+public final class TopicWire {
 
   private TopicWire() {}
 
@@ -82,7 +82,7 @@ final class TopicWire {
     return results;
   }
 
-  static TopicSettings settings(io.flotilla.proto.v1.TopicSettings wire) {
+  public static TopicSettings settings(io.flotilla.proto.v1.TopicSettings wire) {
     Map<String, String> kafka = wire.getKafkaSettingsMap();
     var settings =
         new TopicSettings(

@@ -115,7 +115,8 @@ public final class ConfigLoader {
         memory(s),
         disk(s),
         http,
-        new GroupsConfig(s.duration("groups.offset-retention", Duration.ofDays(7))),
+        new GroupsConfig(
+            s.duration("groups.offset-retention", GroupsConfig.OFFSET_RETENTION_DEFAULT)),
         metrics(s),
         security(s, self, http),
         new TracingConfig(s.text("tracing.otlp-url", "")),
@@ -226,7 +227,7 @@ public final class ConfigLoader {
     return new PartitionConfig(
         s.size("partitions.in-flight-bytes-max", 16L << 20),
         /* nodeInFlightBytesMax= */ Long.MAX_VALUE,
-        s.integer("partitions.max-per-node", 5000),
+        s.integer("partitions.max-per-node", PartitionConfig.MAX_PER_NODE_DEFAULT),
         s.integer("partitions.groups-per-topic", 1),
         s.integer(
             "partitions.groups-per-node",

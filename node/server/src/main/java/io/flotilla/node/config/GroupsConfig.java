@@ -14,6 +14,7 @@ import java.util.List;
  *     7 d. Raise it for groups that are stopped for longer: they would lose their offsets.
  */
 public record GroupsConfig(Duration offsetRetention) {
+  public static final Duration OFFSET_RETENTION_DEFAULT = Duration.ofDays(7);
 
   private static final Duration HUNDRED_YEARS = Duration.ofDays(36_525);
 

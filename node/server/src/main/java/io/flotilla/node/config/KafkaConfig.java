@@ -49,7 +49,7 @@ public record KafkaConfig(
     List<String> saslPlaintext,
     Duration transactionTimeoutMax) {
   /** What Flink asks for by default. */
-  static final Duration TRANSACTION_TIMEOUT_MAX = Duration.ofHours(1);
+  public static final Duration TRANSACTION_TIMEOUT_MAX = Duration.ofHours(1);
 
   private static final int PORT_MAX = 65_535;
   private static final Pattern ID = Pattern.compile("\\{(?:(\\d{1,5})\\+)?id}");

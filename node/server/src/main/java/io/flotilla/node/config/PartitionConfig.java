@@ -55,6 +55,7 @@ public record PartitionConfig(
     long scrubBytesPerSecond,
     Duration replaceAfter,
     Duration balanceAfter) {
+  public static final int MAX_PER_NODE_DEFAULT = 5000;
 
   /** No default gives a node more shared Raft groups than this. */
   public static final int GROUPS_PER_BUSY_NODE = 32;

@@ -1,6 +1,8 @@
 package io.flotilla.cli.local;
 
 import io.flotilla.cli.error.CliException;
+import io.flotilla.client.TopicSettings;
+import io.flotilla.migration.MigrationPlan;
 import io.flotilla.proto.types.v1.StoredBatch;
 import io.flotilla.proto.v1.BackupSource;
 import io.flotilla.proto.v1.ListBackupsResponse;
@@ -66,6 +68,12 @@ public interface Server {
   VerifyBackupResponse verifyBackup(
       Map<String, String> environment, BackupSource source, Consumer<VerifyBackupResponse> progress)
       throws InterruptedException;
+
+  /** Judges what Kafka's tools have printed about a cluster. */
+  MigrationPlan planMigration(List<String> lines, int nodes);
+
+  /** A plan's settings in the form that the client takes. */
+  TopicSettings settings(io.flotilla.proto.v1.TopicSettings planned);
 
   /** An operation on a data folder. */
   interface Operation<T> {

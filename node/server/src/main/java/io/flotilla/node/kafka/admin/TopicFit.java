@@ -3,49 +3,51 @@ package io.flotilla.node.kafka.admin;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.KafkaBatch;
 import io.flotilla.kafka.wire.errors.ApiException;
+import io.flotilla.node.broker.OfflineChecks;
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.v1.TopicSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
  * What CreateTopics would make of a Kafka topic's replicas and settings. It needs no cluster. Pure.
  *
- * @param replicas how many the topic would get
- * @param refusals why it would be refused; empty if it fits
- * @param effects what each accepted setting does here, by its name
+ * @param replicas how many the topic would get, or the most that the nodes allow
+ * @param refusals why single settings would be refused
+ * @param settings the others, as ours
+ * @param conflict why those would be refused together
  */
-public record TopicFit(int replicas, List<String> refusals, Map<String, String> effects) {
+public record TopicFit(
+    int replicas, List<String> refusals, TopicSettings settings, Optional<String> conflict) {
   private static final int REPLICAS_MAX = 7;
 
   /** Judges the settings that a topic sets itself, for this many nodes with default settings. */
   public static TopicFit of(Map<String, String> settings, int replicationFactor, int nodes) {
     TopicConfigs configs =
         new TopicConfigs(BatchLimits.defaults().batchBytesMax() + KafkaBatch.UNCOUNTED_BYTES);
-    int replicas = replicasFor(replicationFactor, nodes);
+    int replicas = Math.min(replicasFor(replicationFactor, nodes), Math.min(nodes, REPLICAS_MAX));
     List<String> refusals = new ArrayList<>();
-    int most = Math.min(nodes, REPLICAS_MAX);
-    if (replicas > most) {
-      refusals.add("the replication factor is %d; the nodes allow %d".formatted(replicas, most));
-    }
-    Map<String, String> effects = new TreeMap<>();
     TopicSettings.Builder own = TopicSettings.newBuilder();
     for (var one : new TreeMap<>(settings).entrySet()) {
       try {
         TopicSetting setting = TopicConfigs.named(one.getKey());
         configs.set(own, setting, one.getValue(), replicas);
-        effects.put(setting.name(), setting.effect());
+
       } catch (ApiException e) {
         refusals.add(String.valueOf(e.getMessage()));
       }
     }
     try {
       configs.fit(own, TopicSettings.newBuilder().setCompactionLagMaxMs(-1).build(), replicas);
-    } catch (ApiException e) {
-      refusals.add(String.valueOf(e.getMessage()));
+      OfflineChecks.settings(own.build());
+    } catch (ApiException | FlotillaException e) {
+      return new TopicFit(
+          replicas, refusals, own.build(), Optional.of(String.valueOf(e.getMessage())));
     }
-    return new TopicFit(replicas, refusals, effects);
+    return new TopicFit(replicas, refusals, own.build(), Optional.empty());
   }
 
   /**

@@ -1,0 +1,29 @@
+package io.flotilla.node.broker;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.node.broker.group.JoinChecks;
+import io.flotilla.node.core.metadata.MetadataLimits;
+import io.flotilla.node.core.metadata.SettingRules;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
+import io.flotilla.proto.v1.TopicSettings;
+
+/** The broker's checks and limits that need no cluster. A check throws FlotillaException. Pure. */
+public final class OfflineChecks {
+  public static final int PARTITIONS_MAX = MetadataLimits.PARTITIONS_PER_TOPIC_MAX;
+  public static final int USERS_MAX = MetadataLimits.USERS_MAX;
+  public static final int RULES_MAX = MetadataLimits.ACCESS_RULES_MAX;
+
+  private OfflineChecks() {}
+
+  public static void settings(TopicSettings settings) {
+    try {
+      SettingRules.check(StoredTopicSettings.parseFrom(settings.toByteString()));
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("both messages have the same fields", e);
+    }
+  }
+
+  public static void group(String name) {
+    JoinChecks.group(name);
+  }
+}

@@ -1,0 +1,178 @@
+package io.flotilla.node.kafka.migrate;
+
+import com.google.common.collect.Sets;
+import io.flotilla.batch.BatchLimits;
+import io.flotilla.migration.MigrationPlan.Level;
+import io.flotilla.migration.MigrationPlan.Topic;
+import io.flotilla.node.broker.OfflineChecks;
+import io.flotilla.node.config.PartitionConfig;
+import io.flotilla.node.kafka.admin.TopicFit;
+import io.flotilla.node.kafka.migrate.KafkaDescription.Size;
+import io.flotilla.node.kafka.migrate.KafkaDescription.Value;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.TopicName;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/** Judges the topics, each with the settings that are in force for it. Confined. */
+record TopicCheck(KafkaDescription kafka, int nodes, Findings findings) {
+  private static final String SIZE = "max.message.bytes";
+  private static final String REMOTE = "remote.storage.enable";
+  static final Set<String> INTERNAL =
+      Set.of(
+          "__consumer_offsets",
+          "__transaction_state",
+          "__share_group_state",
+          "__remote_log_metadata");
+  private static final Pattern NOT_COPIED =
+      Pattern.compile("(__|\\.).*|mm2.*\\.internal|.*\\.checkpoints\\.internal|(.*\\.)?heartbeats");
+
+  /** Kept even if Kafka calls them defaults, as it does with {@code log.retention.hours}. */
+  private static final Set<String> ALWAYS =
+      Set.of("cleanup.policy", "retention.ms", "retention.bytes", SIZE);
+
+  List<Topic> topics() {
+    List<Topic> topics = new ArrayList<>();
+    Set<String> names = Sets.union(kafka.topics.keySet(), kafka.topicSettings.keySet());
+    for (String name : names) {
+      Size size = kafka.topics.get(name);
+      Map<String, Value> values = kafka.topicSettings.getOrDefault(name, Map.of());
+      if (INTERNAL.contains(name)) {
+        continue;
+      }
+      if (size == null || !values.keySet().containsAll(ALWAYS)) {
+        incomplete("topic " + name);
+      } else if (isPossible(name, size)) {
+        topics.add(topic(name, size, values));
+      }
+    }
+    if (names.isEmpty()) {
+      incomplete("the file");
+    }
+    long replicas =
+        topics.stream().mapToLong(one -> (long) one.partitions() * one.replicas()).sum();
+    if (replicas / nodes > PartitionConfig.MAX_PER_NODE_DEFAULT * 9L / 10) {
+      findings.add(
+          Level.ADVICE,
+          "all topics",
+          "each node gets about " + replicas / nodes + " replicas",
+          "use more nodes, or raise partitions.max-per-node");
+    }
+    return topics;
+  }
+
+  private void incomplete(String subject) {
+    findings.add(
+        Level.STOP,
+        subject,
+        "the partitions or the settings of topics are missing",
+        "add the outputs of kafka-topics.sh --describe and of kafka-configs.sh"
+            + " --describe --all --entity-type topics");
+  }
+
+  private boolean isPossible(String name, Size size) {
+    try {
+      TopicName.check(name);
+    } catch (FlotillaException e) {
+      add(Level.MISFIT, name, String.valueOf(e.getMessage()), "move its programs to another topic");
+      return false;
+    }
+    if (size.partitions() > OfflineChecks.PARTITIONS_MAX) {
+      add(
+          Level.MISFIT,
+          name,
+          "a topic has at most " + OfflineChecks.PARTITIONS_MAX + " partitions",
+          "add it to MirrorMaker's topics.exclude, and move its programs to a smaller topic");
+      return false;
+    }
+    return true;
+  }
+
+  private Topic topic(String name, Size size, Map<String, Value> values) {
+    Map<String, String> wanted = new TreeMap<>();
+    values.forEach(
+        (key, value) -> {
+          // Throttles name Kafka's brokers.
+          if ((value.chosen() || ALWAYS.contains(key)) && !key.endsWith(".throttled.replicas")) {
+            wanted.put(key, value.text());
+          }
+        });
+    if (wanted.keySet().stream().anyMatch(key -> key.startsWith("local.retention."))) {
+      wanted.putIfAbsent(REMOTE, "false"); // Kafka's default. Without it, we would evict events.
+    }
+    TopicFit fit = TopicFit.of(wanted, size.replicas(), nodes);
+    fit.refusals()
+        .forEach(
+            why ->
+                add(
+                    Level.MISFIT,
+                    name,
+                    why,
+                    "accept that the setting is left out, or change its line in the file"));
+    fit.conflict()
+        .ifPresent(why -> add(Level.STOP, name, why, "change the topic's settings in the file"));
+    if (fit.replicas() < size.replicas()) {
+      add(
+          Level.MISFIT,
+          name,
+          "%d replicas become %d".formatted(size.replicas(), fit.replicas()),
+          "accept that, or use more nodes");
+    } else if (fit.replicas() > size.replicas()) {
+      add(
+          Level.ADVICE,
+          name,
+          "%d replicas become %d, because a write needs a majority"
+              .formatted(size.replicas(), fit.replicas()),
+          "plan disks for that");
+    }
+    advise(name, fit, wanted);
+
+    // MirrorMaker sends old timestamps, in uncompressed batches of its own.
+    wanted.keySet().removeIf(key -> key.startsWith("message.timestamp."));
+    wanted.put(SIZE, String.valueOf(BatchLimits.MESSAGE_BYTES_MAX));
+    TopicFit copying = TopicFit.of(wanted, size.replicas(), nodes);
+    return new Topic(name, size.partitions(), fit.replicas(), copying.settings(), fit.settings());
+  }
+
+  private void advise(String name, TopicFit fit, Map<String, String> wanted) {
+    if (fit.settings().getMessageBytesMax() > BatchLimits.MESSAGE_BYTES_MAX) {
+      add(
+          Level.MISFIT,
+          name,
+          SIZE
+              + " allows more than the "
+              + BatchLimits.MESSAGE_BYTES_MAX
+              + " bytes that a node takes",
+          "make sure that no event is larger: it would stop MirrorMaker");
+    }
+    if ("true".equals(wanted.get(REMOTE))) {
+      add(
+          Level.ADVICE,
+          name,
+          "tiered storage needs the backup",
+          "run flotilla backup start before you prepare the cluster");
+    }
+    if (NOT_COPIED.matcher(name).matches()) {
+      add(
+          Level.MISFIT,
+          name,
+          "MirrorMaker takes the topic for an internal one, so it stays empty",
+          "if you need its events, copy them with another tool");
+    }
+    if (name.endsWith("-changelog") || name.endsWith("-repartition")) {
+      add(
+          Level.ADVICE,
+          name,
+          "a Streams program would count repeated events twice",
+          "follow \"Streams programs with state\" in the manual");
+    }
+  }
+
+  private void add(Level level, String topic, String problem, String advice) {
+    findings.add(level, "topic " + topic, problem, advice);
+  }
+}

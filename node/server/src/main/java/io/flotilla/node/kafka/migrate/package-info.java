@@ -1,0 +1,7 @@
+/**
+ * Judges a Kafka installation before a move, without a cluster. Start with {@code MigrationCheck}.
+ */
+@NullMarked
+package io.flotilla.node.kafka.migrate;
+
+import org.jspecify.annotations.NullMarked;

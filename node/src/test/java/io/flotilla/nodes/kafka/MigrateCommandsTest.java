@@ -1,0 +1,143 @@
+package io.flotilla.nodes.kafka;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.cli.Main;
+import io.flotilla.cli.output.Terminal;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** {@code flotilla migrate}, with saved outputs of Kafka's tools. */
+class MigrateCommandsTest {
+  @TempDir Path dir;
+
+  /** The description, with a regular expression replaced. */
+  private String file(String from, String to) throws IOException {
+    try (var in = MigrateCommandsTest.class.getResourceAsStream("/kafka/described.txt")) {
+      String text = new String(in.readAllBytes(), UTF_8).replaceAll(from, to);
+      return Files.writeString(dir.resolve("kafka.txt"), text).toString();
+    }
+  }
+
+  private static String check(int exitCode, String... arguments) {
+    var out = new ByteArrayOutputStream();
+    String[] words =
+        Stream.concat(Stream.of("migrate", "check"), Stream.of(arguments)).toArray(String[]::new);
+    int code = Main.run(words, new Terminal(InputStream.nullInputStream(), out, out, "", Map.of()));
+    assertThat(code).as(out.toString(UTF_8)).isEqualTo(exitCode);
+    return out.toString(UTF_8);
+  }
+
+  @Test
+  void whatFitsStillGetsAdvice() throws IOException {
+    assertThat(check(0, file("\n", "\r\n")))
+        .contains(
+            "All of that fits",
+            "topics.auto-create: true",
+            "2 replicas become 3",
+            "topics: 2, groups: 1, SCRAM users: 1, ACLs: 2, quotas: 2");
+    assertThat(check(0, file("", ""), "--nodes", "5", "-o", "json"))
+        .containsPattern("\"fits\" ?: true");
+    assertThat(check(2, dir.resolve("none").toString())).contains("no such file");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+      (?s).+ | "" | STOP .*missing
+      Default configs.* | Error while executing config command | STOP .*not understood
+      Topic: clicks.* | "" | STOP .*missing
+      .*retention.ms.* | "" | STOP .*missing
+      All configs for broker | Dynamic configs for broker | STOP .*brokers are missing
+      \\*, operation=READ | 10.0.0.1, operation=READ | STOP .*host
+      \\*, operation=WRITE | 10.0.0.1, operation=WRITE | MISFIT .*host
+      operation=WRITE | operation=NEWER | MISFIT
+      segment.ms | newer.setting | MISFIT .*newer.setting
+      1500000 | 50000000 | MISFIT .*16000000
+      PartitionCount: 2 | PartitionCount: 6000 | MISFIT .*partitions
+      ReplicationFactor: 2 | ReplicationFactor: 4 | MISFIT .*4 replicas become 3
+      clicks | __clicks | MISFIT .*stays empty
+      ' are consumer | ', the default client-id are consumer | MISFIT .*client ids
+      consumer_byte_rate | request_percentage | MISFIT .*request_percentage
+      shop' are SCRAM | a b' are SCRAM | MISFIT .*name
+      mechanisms=SCRAM-SHA-512 | mechanisms=GSSAPI | MISFIT .*GSSAPI
+      """)
+  void whatIsUnknownOrMissingOrRefusedNeverFits(String from, String to, String finding)
+      throws IOException {
+    assertThat(check(1, file(from, to)))
+        .containsPattern(finding)
+        .doesNotContain("All of that fits");
+  }
+
+  @Test
+  void theNodesLimitsForLongTextsCount() throws IOException {
+    assertThat(check(1, file("3.0-IV1", "3".repeat(1500)))).containsPattern("STOP .*1500");
+    assertThat(check(1, file("billing", "b".repeat(2000)))).containsPattern("MISFIT .*group");
+  }
+
+  @Test
+  void preparingCanBeRepeatedAndFinishingSetsOnlyWhatWasHeldBack() throws Exception {
+    var first = new TopicPartition("orders", 0);
+    try (var cluster = new SecuredKafka(1, dir);
+        Admin root = cluster.admin(cluster.root());
+        var producer = cluster.producer(cluster.root())) {
+      String unsafe = file("host=\\*", "host=10.0.0.1");
+      assertThatThrownBy(() -> cluster.nodes.flotilla("migrate", "prepare", unsafe))
+          .hasMessageContaining("migrate check");
+      String file = file("", "");
+      assertThat(cluster.nodes.flotilla("migrate", "prepare", file)).contains("created 2 topics");
+      assertThat(root.describeAcls(AclBindingFilter.ANY).values().get()).hasSize(2);
+      assertThat(offsets(root)).isEqualTo(Map.of(first, new OffsetAndMetadata(0)));
+      assertThat(settings(root, "clicks"))
+          .contains("retention.ms=2592000000", "message.timestamp.type=CreateTime");
+
+      producer.send(new ProducerRecord<>("orders", 0, "key", "value")).get();
+      root.alterConsumerGroupOffsets("billing", Map.of(first, new OffsetAndMetadata(1)))
+          .all()
+          .get();
+      cluster.nodes.flotilla("topic", "alter", "clicks", "--set", "retention.time=unlimited");
+      cluster.nodes.flotilla("migrate", "prepare", file, "-o", "json");
+      assertThat(offsets(root)).isEqualTo(Map.of(first, new OffsetAndMetadata(1)));
+
+      cluster.nodes.flotilla("migrate", "finish", file, "orders");
+      assertThat(settings(root, "orders"))
+          .contains("max.message.bytes=1500000", "segment.ms=3600000");
+      assertThat(settings(root, "clicks")).contains("max.message.bytes=16000000");
+      cluster.nodes.flotilla("migrate", "finish", file);
+      assertThat(settings(root, "clicks"))
+          .contains("retention.ms=-1", "message.timestamp.type=LogAppendTime");
+    }
+  }
+
+  private static Map<TopicPartition, OffsetAndMetadata> offsets(Admin admin) throws Exception {
+    return admin.listConsumerGroupOffsets("billing").partitionsToOffsetAndMetadata().get();
+  }
+
+  private static Stream<String> settings(Admin admin, String topic) throws Exception {
+    var resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+    return admin.describeConfigs(List.of(resource)).all().get().values().stream()
+        .flatMap(config -> config.entries().stream())
+        .map(entry -> entry.name() + "=" + entry.value());
+  }
+}

@@ -1,0 +1,149 @@
+package io.flotilla.cli.migrate;
+
+import com.google.common.collect.Lists;
+import io.flotilla.cli.command.ClusterAction;
+import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.error.ExitCode;
+import io.flotilla.cli.local.Server;
+import io.flotilla.cli.output.Printer;
+import io.flotilla.cli.output.Text;
+import io.flotilla.client.Admin;
+import io.flotilla.client.CommittedOffset;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.TopicDescription;
+import io.flotilla.client.TopicPartition;
+import io.flotilla.client.TopicResult;
+import io.flotilla.migration.MigrationPlan;
+import io.flotilla.migration.MigrationPlan.Level;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Parameters;
+
+/** {@code flotilla migrate prepare FILE}. */
+@Examples(
+    value = {"flotilla migrate prepare kafka.txt", "flotilla migrate prepare kafka.txt -o json"},
+    notes = {
+      "It leaves out what does not fit, and changes no topic or offset that exists.",
+      "Groups start at offset 0, so they skip nothing if MirrorMaker cannot translate an offset."
+    },
+    seeAlso = {"flotilla migrate check", "flotilla user import", "flotilla migrate finish"})
+final class MigratePrepareCommand extends ClusterAction<MigratePrepareCommand.Output> {
+  private static final int TOPICS_AT_ONCE = 100;
+
+  /** What was done. Topics that existed keep their settings. */
+  record Output(int topics, List<String> existed, int groups, int users, long misfits) {}
+
+  @Parameters(paramLabel = "FILE", description = MigrateCommands.FILE)
+  Path file = Path.of("");
+
+  private String step = "the move";
+
+  @Override
+  protected String intent() {
+    return "prepare " + step;
+  }
+
+  @Override
+  protected Duration defaultTimeout() {
+    return Duration.ofMinutes(1);
+  }
+
+  @Override
+  protected ExitCode run(FlotillaClient client, Printer printer) {
+    MigrationPlan plan = MigrateCommands.plan(file, client);
+    for (var user : plan.users()) {
+      step = "user \"" + user.getName() + "\"";
+      client.access().alterUser(user);
+    }
+    List<String> existed = createTopics(client.admin(), plan);
+    plan.groups().forEach((group, topics) -> startAtZero(client.admin(), group, topics));
+    var done =
+        new Output(
+            plan.topics().size() - existed.size(),
+            existed,
+            plan.groups().size(),
+            plan.users().size(),
+            MigrateCommands.count(plan, Level.MISFIT));
+    if (!existed.isEmpty()) {
+      printer
+          .terminal()
+          .note(
+              "note: these topics existed, and keep their settings: "
+                  + Text.clip(String.join(", ", existed), 200));
+    }
+    if (done.misfits > 0) {
+      printer.terminal().note("note: not everything fits; see flotilla migrate check " + file);
+    }
+    printer.one(
+        done,
+        "created %s; prepared %s, and the ACLs and quotas of %s"
+            .formatted(
+                Text.count(done.topics, "topic"),
+                Text.count(done.groups, "group"),
+                Text.count(done.users, "user")),
+        "Next: copy with MirrorMaker. Before the producers switch: flotilla migrate finish "
+            + file);
+    return ExitCode.DONE;
+  }
+
+  /** Returns those that existed. */
+  private List<String> createTopics(Admin admin, MigrationPlan plan) {
+    step = "the topics";
+    Server server = Server.installed();
+    Map<String, Integer> present =
+        admin.listTopics().stream()
+            .collect(Collectors.toMap(TopicDescription::name, TopicDescription::partitionCount));
+    List<NewTopic> missing = new ArrayList<>();
+    List<String> existed = new ArrayList<>();
+    for (var topic : plan.topics()) {
+      Integer partitions = present.get(topic.name());
+      if (partitions == null) {
+        missing.add(
+            NewTopic.of(topic.name(), topic.partitions())
+                .withReplicationFactor(topic.replicas())
+                .withSettings(server.settings(topic.copying())));
+      } else if (partitions == topic.partitions()) {
+        existed.add(topic.name());
+      } else {
+        throw cannot(
+            "topic \"%s\" has %d partitions here, and %d in Kafka"
+                .formatted(topic.name(), partitions, topic.partitions()),
+            "delete it here, or take it out of the file");
+      }
+    }
+    for (List<NewTopic> some : Lists.partition(missing, TOPICS_AT_ONCE)) {
+      for (TopicResult result : admin.createTopics(some)) {
+        var rejection = result.rejection();
+        if (rejection != null) {
+          step = "topic \"" + result.name() + "\"";
+          throw rejection;
+        }
+      }
+    }
+    return existed;
+  }
+
+  private void startAtZero(Admin admin, String group, Map<String, Set<Integer>> topics) {
+    step = "group \"" + group + "\"";
+    topics.forEach(
+        (topic, partitions) -> {
+          Map<TopicPartition, Long> zeros = new HashMap<>();
+          partitions.forEach(partition -> zeros.put(new TopicPartition(topic, partition), 0L));
+          for (CommittedOffset one : admin.committedOffsets(group, topic)) {
+            if (one.offset() != null) {
+              zeros.remove(new TopicPartition(topic, one.partition()));
+            }
+          }
+          if (!zeros.isEmpty()) {
+            admin.commitOffsets(group, zeros);
+          }
+        });
+  }
+}

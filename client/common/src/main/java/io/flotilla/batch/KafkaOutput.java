@@ -107,20 +107,32 @@ public record KafkaOutput(List<ByteBuffer> parts, int bytes, int records, long n
         index < events.size() ? BatchOffsets.of(stored, index) : BatchOffsets.next(stored), false);
   }
 
-  /** Single events of a partition, by offset, as one uncompressed batch if they fit into one. */
-  public static List<ByteBuffer> ofSingle(List<ReceivedEvent> events) {
+  /**
+   * Single events of a partition, by offset, as few uncompressed batches.
+   *
+   * @param logAppendTime whether their topic has that. Such a batch has only one timestamp
+   */
+  public static List<ByteBuffer> ofSingle(List<ReceivedEvent> events, boolean logAppendTime) {
     List<ByteBuffer> batches = new ArrayList<>();
     for (int from = 0, to = 0; from < events.size(); from = to) {
-      long first = events.get(from).getOffset();
+      ReceivedEvent first = events.get(from);
+      long timeMs = first.getEvent().getTimestampUnixMs();
       int bytes = 0;
-      for (; to < events.size() && events.get(to).getOffset() - first <= Integer.MAX_VALUE; to++) {
-        bytes += events.get(to).getSerializedSize();
+      while (to < events.size()
+          && events.get(to).getOffset() - first.getOffset() <= Integer.MAX_VALUE
+          && (!logAppendTime || events.get(to).getEvent().getTimestampUnixMs() == timeMs)) {
+        bytes += events.get(to++).getSerializedSize();
       }
-      Writer out = new Writer(first, bytes);
+      Writer out = new Writer(first.getOffset(), bytes);
       for (ReceivedEvent one : events.subList(from, to)) {
         var unused = out.add(one.getOffset(), one.getEvent(), Integer.MAX_VALUE);
       }
-      batches.addAll(out.end(events.get(to - 1).getOffset() + 1, false).parts());
+      EventBatch time =
+          EventBatch.newBuilder()
+              .setMaxTimestampUnixMs(timeMs)
+              .setLogAppendTime(logAppendTime && timeMs == first.getAppendTimeUnixMs())
+              .build();
+      batches.addAll(out.end(events.get(to - 1).getOffset() + 1, false).withTimeOf(time).parts());
     }
     return batches;
   }

@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -206,6 +208,32 @@ class KafkaRestoreTest {
       Restore again = atTarget.admin().backups().restoreCluster(at(beforeLeaving).build(), SOON);
 
       assertThat(again.getWarningsList()).anyMatch(one -> one.contains("revoked since may work"));
+    }
+  }
+
+  @Test
+  @Tag("campaign")
+  void aShareGroupGoesOnWithItsOpenRecordsAndItsSettings() throws Exception {
+    try (Admin root = source.admin(source.root());
+        RawSharer member = new RawSharer(source.raw(1, billing), "jobs")) {
+      assertThat(
+              KafkaShareGroupsTest.configure(
+                  root,
+                  "jobs",
+                  "share.auto.offset.reset=earliest",
+                  "share.record.lock.duration.ms=77000"))
+          .isEqualTo("NONE");
+      assertThat(member.join("orders").code()).isZero();
+      assertThat(member.take(3)).containsExactly("0-2#1");
+      assertThat(member.answer(1, 1, AcknowledgeType.REJECT).code()).isZero();
+      backUpNow();
+      restore(at(NEWEST), RESTORE_STATE_DONE);
+    }
+
+    try (RawSharer member = new RawSharer(target.raw(1, billing), "jobs")) {
+      assertThat(member.join("orders").code()).isZero();
+      assertThat(member.take(2)).containsExactly("0-0#1", "2-2#1");
+      assertThat(member.fetch(0).acquisitionLockTimeoutMs()).isEqualTo(77_000);
     }
   }
 

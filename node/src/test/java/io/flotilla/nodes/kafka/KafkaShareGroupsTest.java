@@ -242,6 +242,27 @@ class KafkaShareGroupsTest {
   }
 
   @Test
+  void largeAndSmallRecordsArriveWithTheBrokersTime() throws Exception {
+    var settings = Map.of("message.timestamp.type", "LogAppendTime");
+    admin.createTopics(List.of(new NewTopic("timed", 1, (short) 3).configs(settings))).all().get();
+    assertThat(configure(admin, "timed", EARLIEST)).isEqualTo("NONE");
+    List<String> sent = new ArrayList<>();
+    List<String> read = new ArrayList<>();
+    try (var producer = cluster.producer("max.request.size", 11 << 20)) {
+      for (int size : List.of(1, 2, 900 << 10, 3)) {
+        var event = new ProducerRecord<>("timed", 0, 7L, "key", "x".repeat(size));
+        sent.add(size + " LogAppendTime " + producer.send(event).get().timestamp());
+      }
+    }
+    try (var consumer = consumer("timed")) {
+      Consumer<ConsumerRecord<String, String>> note =
+          it -> read.add(it.value().length() + " " + it.timestampType() + " " + it.timestamp());
+      repeat(() -> consumer.poll(POLL).forEach(note), () -> read.size() >= sent.size());
+    }
+    assertThat(read).isEqualTo(sent);
+  }
+
+  @Test
   void onlyAnEmptyGroupIsResetAndDeleted() throws Exception {
     create("tools", 1, 5);
     var name = List.of("tools");

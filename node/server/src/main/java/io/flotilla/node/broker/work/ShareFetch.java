@@ -10,6 +10,7 @@ import io.flotilla.node.broker.work.ShareRecordApi.Acquired;
 import io.flotilla.node.broker.work.ShareRecordApi.Limits;
 import io.flotilla.node.broker.work.ShareRecordApi.Range;
 import io.flotilla.node.broker.work.ShareRecordApi.Result;
+import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -116,7 +117,10 @@ final class ShareFetch {
     var id =
         new PartitionId((int) jobs.get(0).getTopicId(), jobs.get(0).getReceived().getPartition());
     session.hold(id, jobs);
-    List<ByteBuffer> batches = KafkaOutput.ofSingle(Lists.transform(jobs, Job::getReceived));
+    TopicInfo topic = session.leaders.node().router().image().topic(id.topicId());
+    boolean appendTime = topic != null && topic.settings().getLogAppendTime();
+    List<ByteBuffer> batches =
+        KafkaOutput.ofSingle(Lists.transform(jobs, Job::getReceived), appendTime);
     batches.forEach(batch -> quota.passed(batch.remaining()));
     Deque<Range> ranges = new ArrayDeque<>();
     for (Job job : jobs) {

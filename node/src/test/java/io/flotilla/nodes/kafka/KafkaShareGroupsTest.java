@@ -243,13 +243,14 @@ class KafkaShareGroupsTest {
 
   @Test
   void largeAndSmallRecordsArriveWithTheBrokersTime() throws Exception {
-    var settings = Map.of("message.timestamp.type", "LogAppendTime");
+    var settings =
+        Map.of("message.timestamp.type", "LogAppendTime", "max.message.bytes", "11000000");
     admin.createTopics(List.of(new NewTopic("timed", 1, (short) 3).configs(settings))).all().get();
     assertThat(configure(admin, "timed", EARLIEST)).isEqualTo("NONE");
     List<String> sent = new ArrayList<>();
     List<String> read = new ArrayList<>();
     try (var producer = cluster.producer("max.request.size", 11 << 20)) {
-      for (int size : List.of(1, 2, 900 << 10, 3)) {
+      for (int size : List.of(1, 2, 10 << 20, 3)) {
         var event = new ProducerRecord<>("timed", 0, 7L, "key", "x".repeat(size));
         sent.add(size + " LogAppendTime " + producer.send(event).get().timestamp());
       }

@@ -28,9 +28,14 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -249,5 +254,28 @@ class LargeMessagesTest {
     cluster.nodes.restart(3);
     await().atMost(SOON).untilAsserted(() -> cluster.nodes.flotilla(0, "verify", "latest"));
     assertHolds("latest", LARGE);
+  }
+
+  @Test
+  @Tag("campaign")
+  void aShareGroupGetsThem() throws Exception {
+    create("shared", 1, 11 << 20);
+    client.atomic("b").publish("shared", Event.of(LARGE)).commit();
+    var earliest =
+        new AlterConfigOp(
+            new ConfigEntry("share.auto.offset.reset", "earliest"), AlterConfigOp.OpType.SET);
+    admin
+        .incrementalAlterConfigs(
+            Map.of(new ConfigResource(ConfigResource.Type.GROUP, "sharing"), List.of(earliest)))
+        .all()
+        .get();
+    try (var member =
+        new KafkaShareConsumer<>(
+            cluster.settings("group.id", "sharing"),
+            new StringDeserializer(),
+            new StringDeserializer())) {
+      member.subscribe(List.of("shared"));
+      assertThat(member.poll(SOON).count()).isOne();
+    }
   }
 }

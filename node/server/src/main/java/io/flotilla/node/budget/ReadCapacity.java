@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param served for batches that are being decoded or sent
  * @param relayed for batches that other nodes have announced
  * @param ahead for what other nodes may send unannounced. Nothing waits here
- * @param arriving for large requests of Kafka clients, until they are complete
+ * @param arriving for large requests, until they are complete
  */
 public record ReadCapacity(Limit served, Limit relayed, Limit ahead, Limit arriving) {
 

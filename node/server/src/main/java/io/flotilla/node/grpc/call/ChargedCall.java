@@ -73,6 +73,9 @@ public final class ChargedCall extends HeldCall {
   /** Null before the login, and for the nodes' own calls. */
   private volatile @Nullable Caller caller;
 
+  /** Null for another node's call, whose connection must not pause. Confined to the event loop. */
+  LargeMessages.@Nullable Progress arriving;
+
   // Written on the event loop before the first callback.
   private boolean begun;
   private int remotePort;
@@ -168,6 +171,7 @@ public final class ChargedCall extends HeldCall {
     awaitsUnaryRequest =
         method.getType() == MethodDescriptor.MethodType.UNARY
             && method.getFullMethodName().startsWith("flotilla.v1.");
+    arriving = headers.containsKey(SenderHeaders.NODE) ? null : new LargeMessages.Progress();
     return this::executeCallbacks;
   }
 

@@ -55,6 +55,7 @@ final class ChargedFrames extends Http2FrameListenerDecorator {
   private final Holding buffers;
   private final Http2Connection http2;
   private final Http2Connection.PropertyKey callKey;
+  private final LargeMessages largeMessages;
   private long partialBytes;
 
   /** What {@link Writes} has charged. The socket's queue holds a part of the same bytes. */
@@ -67,6 +68,7 @@ final class ChargedFrames extends Http2FrameListenerDecorator {
     super(grpc.decoder().frameListener());
     this.connection = connection;
     this.buffers = connection.socket().buffers();
+    this.largeMessages = new LargeMessages(connection.channel(), connection.socket());
     this.http2 = grpc.connection();
     this.callKey = http2.newKey();
   }
@@ -145,6 +147,9 @@ final class ChargedFrames extends Http2FrameListenerDecorator {
     ChargedCall call = http2.stream(id).getProperty(callKey);
     if (call != null) {
       call.unparsed().received(size);
+      if (call.arriving != null) {
+        largeMessages.received(call.arriving, data);
+      }
     }
     ByteBuf copy = context.alloc().ioBuffer(size, size).writeBytes(data, data.readerIndex(), size);
     try {

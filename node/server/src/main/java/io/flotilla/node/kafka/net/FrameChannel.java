@@ -168,6 +168,10 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
     if (begun.awaitsTurn(in)) {
       tryAgainSoon();
     } else if (begun.collect(in)) {
+      if (begun.yieldsToReaders()) {
+        tryAgainSoon();
+        return;
+      }
       Holding heap = reserve(begun.length, begun.apiKey);
       if (heap != null) {
         ByteBuffer frame = ByteBuffer.allocate(begun.length);

@@ -1,28 +1,26 @@
 package io.flotilla.node.kafka.net;
 
 import io.flotilla.node.budget.Pool;
-import io.flotilla.node.budget.ReadCapacity;
+import io.flotilla.node.net.ArrivalTurn;
 import io.flotilla.node.net.ChargedSocket;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The beginning of a large frame, while the rest arrives. Many at once would overflow the buffers,
- * and lose their connections before one is complete. So a caller's large frames take turns.
- * Confined to the event loop.
- */
+/** The beginning of a large frame, while the rest arrives. Confined to the event loop. */
 final class LargeFrame {
   /** This much may arrive without a turn, so a false length delays nobody. */
   private static final int PART_BYTES = 128 << 10;
 
-  private static final long CHECK_MS = 250;
+  /** For this long, a complete frame leaves half of the heap's pool to readers. */
+  private static final long YIELD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The longest turn, and the longest wait for heap. Clients give up after this time, too. */
+  /** The longest wait for heap. Clients give up after this time, too. */
   private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
   final int length;
@@ -31,11 +29,11 @@ final class LargeFrame {
   private final Channel channel;
   private final ChargedSocket socket;
   private final List<ByteBuf> parts = new ArrayList<>();
-  private ReadCapacity.@Nullable Permit turn;
+  private @Nullable ArrivalTurn turn;
   private int collected;
   private boolean complete;
 
-  /** When the turn began, or the frame was complete. */
+  /** When the frame was complete. */
   private long sinceNanos;
 
   LargeFrame(int length, short apiKey, Channel channel, ChargedSocket socket) {
@@ -48,9 +46,9 @@ final class LargeFrame {
   /** Whether reading must pause. */
   boolean awaitsTurn(ByteBuf in) {
     if (turn == null && in.readableBytes() >= PART_BYTES) {
-      turn = socket.account().readCapacity().arriving().request(length, () -> {});
+      turn = new ArrivalTurn(channel, socket.account(), length);
     }
-    return turn != null && collected == 0 && !turn.isGranted();
+    return turn != null && !turn.hasBegun();
   }
 
   /** Takes bytes from the input. Returns true if that has all the rest, and leaves it there. */
@@ -59,11 +57,9 @@ final class LargeFrame {
     if (bytes >= length - collected) {
       sinceNanos = complete ? sinceNanos : System.nanoTime();
       complete = true;
+      Objects.requireNonNull(turn).keep();
     } else if (bytes >= PART_BYTES) {
-      if (collected == 0) {
-        sinceNanos = System.nanoTime();
-        checkTurn(0);
-      }
+      Objects.requireNonNull(turn).advance();
       socket.buffers().add(bytes);
       parts.add(in.readBytes(bytes));
       collected += bytes;
@@ -71,25 +67,8 @@ final class LargeFrame {
     return complete;
   }
 
-  /** Others wait for a slow sender only while buffers are scarce, and never for a stalled one. */
-  private void checkTurn(int before) {
-    Runnable check =
-        () -> {
-          boolean keeps =
-              complete || (collected > before && socket.account().holdsMost(Pool.BUFFERS));
-          if (keeps && !parts.isEmpty() && !isOverdue()) {
-            checkTurn(collected);
-          } else {
-            endTurn();
-          }
-        };
-    var unused = channel.eventLoop().schedule(check, CHECK_MS, TimeUnit.MILLISECONDS);
-  }
-
-  private void endTurn() {
-    if (turn != null) {
-      turn.close();
-    }
+  boolean yieldsToReaders() {
+    return System.nanoTime() - sinceNanos < YIELD_NANOS && socket.account().holdsMost(Pool.HEAP);
   }
 
   boolean isOverdue() {
@@ -105,6 +84,8 @@ final class LargeFrame {
     parts.forEach(ByteBuf::release);
     parts.clear();
     socket.buffers().add(-collected);
-    endTurn();
+    if (turn != null) {
+      turn.end();
+    }
   }
 }

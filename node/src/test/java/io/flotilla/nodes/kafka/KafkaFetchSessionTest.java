@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** In a fetch session (KIP-227), requests and responses list only what has changed. */
@@ -111,6 +113,15 @@ class KafkaFetchSessionTest {
     assertThat(send(new FetchRequestData().setMaxBytes(1)).responses())
         .map(one -> one.topic())
         .containsExactly(first);
+  }
+
+  @Test
+  @Timeout(10)
+  void theCheckOfAPositionDoesNotWaitForAFetch() throws IOException {
+    client.send(12, fetch(first, 0).setMaxWaitMs(30_000));
+    client.send(4, new OffsetForLeaderEpochRequestData());
+
+    assertThat(Records.only(client.receive(FetchResponseData.class)).errorCode()).isZero();
   }
 
   @Test

@@ -150,6 +150,7 @@ final class RecordFetch {
   }
 
   private void begin() {
+    request.session().wakeFetch = this::wake;
     if (rack == Rack.OTHER && !request.forwards()) {
       parts.forEach(this::redirect);
     }
@@ -175,7 +176,8 @@ final class RecordFetch {
       return;
     }
     long spentMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
-    long leftMs = Math.min(request.waitMs(), WAIT_MS_MAX) - spentMs;
+    boolean hurried = request.session().hurried.get() > 0;
+    long leftMs = hurried ? 0 : Math.min(request.waitMs(), WAIT_MS_MAX) - spentMs;
     space.renew(leftMs <= 0);
     if (relay == null || localFirst) {
       readLocal();
@@ -259,6 +261,8 @@ final class RecordFetch {
   }
 
   private void cleanUp() {
+    request.session().wakeFetch = () -> {};
+    request.session().hurried.updateAndGet(left -> Math.max(0, left - 1));
     cancelAlarm();
     parts.forEach(RecordPart::cancelWait);
     if (relay != null) {

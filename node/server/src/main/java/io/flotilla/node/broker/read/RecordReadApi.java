@@ -11,6 +11,7 @@ import io.flotilla.node.router.Router;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,8 +32,22 @@ public final class RecordReadApi {
   public static final class Session {
     final RackRedirects redirects;
 
+    /** How many fetches, from the current one on, must not wait. */
+    final AtomicInteger hurried = new AtomicInteger();
+
+    volatile Runnable wakeFetch = () -> {};
+
     public Session(String listener, Holding heap) {
       redirects = new RackRedirects(listener, heap);
+    }
+
+    /**
+     * For a consumer that checks a position, as after a change of leader. Its current fetch holds
+     * up the answer, and its next one may still lack the partition. So neither waits. Thread-safe.
+     */
+    public void hurry() {
+      hurried.set(2);
+      wakeFetch.run();
     }
   }
 

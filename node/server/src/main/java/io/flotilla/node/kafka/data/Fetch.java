@@ -70,7 +70,7 @@ public record Fetch(RecordReadApi reader, TopologyApi topology) {
         .thenCompose(
             known ->
                 call.admit(FetchRequest.getDescriptor(), Duration.ofMillis(request.maxWaitMs())))
-        .thenCompose(admission -> reader.fetch(admission, request(request, session, parts, call)))
+        .thenCompose(admission -> reader.fetch(admission, request(request, parts, call)))
         .thenApply(fetched -> response(request, session, parts, fetched))
         .exceptionally(thrown -> throttled(thrown).setSessionId(continued));
   }
@@ -118,22 +118,25 @@ public record Fetch(RecordReadApi reader, TopologyApi topology) {
         topic, topicId, key.partition(), one.offset(), one.bytesMax(), one.leaderEpoch());
   }
 
-  private Request request(
-      FetchRequestData request, FetchSession session, List<Listed> parts, Call call) {
+  private Request request(FetchRequestData request, List<Listed> parts, Call call) {
     Connection connection = call.connection();
     return new Request(
         parts.stream().map(this::wanted).toList(),
         request.minBytes(),
         request.maxBytes(),
-        session.waitMs(request),
+        request.maxWaitMs(),
         connection.listener().isSingle(),
         call.version() >= ZSTD_SINCE,
         isolation(request.isolationLevel()),
         takesEmptyBatchAlone(request, call.version()),
         request.rackId(),
-        connection.state(
-            RecordReadApi.Session.class,
-            () -> new RecordReadApi.Session(connection.listener().name(), connection.holdState())));
+        reads(connection));
+  }
+
+  static RecordReadApi.Session reads(Connection connection) {
+    return connection.state(
+        RecordReadApi.Session.class,
+        () -> new RecordReadApi.Session(connection.listener().name(), connection.holdState()));
   }
 
   /**

@@ -68,7 +68,6 @@ final class FetchSession {
   private int id;
   private int nextEpoch;
   private boolean byIds;
-  private boolean hurries;
 
   private FetchSession(Holding heap) {
     this.heap = heap;
@@ -76,21 +75,6 @@ final class FetchSession {
 
   static FetchSession of(Connection connection) {
     return connection.state(FetchSession.class, () -> new FetchSession(connection.holdState()));
-  }
-
-  /**
-   * Keeps the next fetch from waiting. A consumer that checks a position after a change of leader
-   * has already sent that fetch, without the partition.
-   */
-  void hurry() {
-    hurries = true;
-  }
-
-  /** How long this fetch may wait. Call it once for each. */
-  int waitMs(FetchRequestData request) {
-    int waitMs = hurries ? 0 : request.maxWaitMs();
-    hurries = false;
-    return waitMs;
   }
 
   /** 0 if there is no session. */

@@ -47,6 +47,7 @@ public record Offsets(RecordReadApi reader) {
                 4,
                 OffsetForLeaderEpochRequestData.class,
                 this::epochEnds)
+            .withOrder(Api.Order.IMMEDIATE)
             .withErrors(Offsets::error));
   }
 
@@ -121,7 +122,7 @@ public record Offsets(RecordReadApi reader) {
         questions.add(new Question(topic.topic(), one.partition(), timeMs));
       }
     }
-    FetchSession.of(call.connection()).hurry();
+    Fetch.reads(call.connection()).hurry();
     return ask(call, (admission, forwards) -> reader.lostFrom(admission, questions, forwards))
         .thenApply(answers -> ends(request, answers));
   }

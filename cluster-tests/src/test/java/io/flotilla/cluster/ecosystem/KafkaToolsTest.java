@@ -225,6 +225,16 @@ class KafkaToolsTest {
   }
 
   @Test
+  void passwordsAndQuotasAreSetAndDescribed() throws Exception {
+    String alter = "kafka-configs.sh --alter --entity-type users --entity-name bob --add-config ";
+    run(alter + "SCRAM-SHA-512=[password=secret]");
+    run(alter + "producer_byte_rate=1048576");
+
+    assertThat(run("kafka-configs.sh --describe --entity-type users"))
+        .contains("SCRAM-SHA-512=iterations=4096", "producer_byte_rate=1048576");
+  }
+
+  @Test
   void aclsAreAddedEnforcedListedAndRemoved() throws Exception {
     operator.create("payments", 1, Map.of());
     String acls =

@@ -222,7 +222,7 @@ class KafkaUsersTest {
   }
 
   @Test
-  void describeOnTheClusterListsTheGroupsThatAreNotDenied() throws Exception {
+  void groupsAreListedAndConfiguredWithKafkasAcls() throws Exception {
     for (String group : List.of("open", "hidden")) {
       root.alterConsumerGroupOffsets(
               group, Map.of(new TopicPartition("orders", 0), new OffsetAndMetadata(0)))
@@ -235,6 +235,17 @@ class KafkaUsersTest {
       assertThat(monitor.listGroups().all().get())
           .map(group -> group.groupId())
           .containsExactly("open");
+
+      var edit =
+          new AlterConfigOp(
+              new ConfigEntry("share.auto.offset.reset", "earliest"), AlterConfigOp.OpType.SET);
+      var jobs = new ConfigResource(ConfigResource.Type.GROUP, "jobs");
+      allow(
+          "monitor",
+          AclOperation.ALTER_CONFIGS,
+          new ResourcePattern(ResourceType.GROUP, "jobs", PatternType.LITERAL));
+      assertThat(outcome(monitor.incrementalAlterConfigs(Map.of(jobs, List.of(edit))).all()))
+          .isEqualTo("NONE");
     }
   }
 

@@ -117,7 +117,9 @@ public final class AccessChecks {
       case OPERATION_DESCRIBE_CONFIGS ->
           !rule.getDeny() && rule.getResource() != Resource.RESOURCE_PRODUCER;
       case OPERATION_ALTER_CONFIGS ->
-          allowsOnCluster || rule.getResource() == Resource.RESOURCE_TOPIC;
+          allowsOnCluster
+              || rule.getResource() == Resource.RESOURCE_TOPIC
+              || rule.getResource() == Resource.RESOURCE_GROUP;
       default -> false;
     };
   }

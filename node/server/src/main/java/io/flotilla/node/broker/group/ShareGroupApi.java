@@ -187,11 +187,11 @@ public final class ShareGroupApi {
                           : CompletableFuture.completedFuture(null);
                     });
     return validateOnly
-        ? KafkaGroupApi.serve(call, Operation.OPERATION_DELETE, group, work)
+        ? KafkaGroupApi.serve(call, Operation.OPERATION_ALTER_CONFIGS, group, work)
         : call.serveChange(
             "AlterConfigs",
             command,
-            caller -> KafkaCalls.authorize(Operation.OPERATION_DELETE, group, caller),
+            caller -> KafkaCalls.authorize(Operation.OPERATION_ALTER_CONFIGS, group, caller),
             work);
   }
 

@@ -298,7 +298,10 @@ public record AccessImage(
         || rule.getOperation() == Operation.OPERATION_ALL
         || (rule.getOperation() == Operation.OPERATION_ALTER_CONFIGS
             && operation == Operation.OPERATION_ALTER
-            && rule.getResource() == Resource.RESOURCE_TOPIC);
+            && rule.getResource() == Resource.RESOURCE_TOPIC)
+        || (rule.getOperation() == Operation.OPERATION_DELETE
+            && operation == Operation.OPERATION_ALTER_CONFIGS
+            && rule.getResource() == Resource.RESOURCE_GROUP);
   }
 
   /** Whether the rule matches every resource that the name can match. */

@@ -43,7 +43,7 @@ public record ClientQuotas(Users users) {
   private static final Map<String, String> INSTEAD =
       Map.of(
           "request_percentage",
-              "leave it out, since users share the CPU fairly; or use flotilla user alter --request-rate",
+              "leave it out, or use flotilla user alter --request-rate",
           "controller_mutation_rate",
               "leave it out, since each user gets only a share of the changes of topics");
 

@@ -102,7 +102,8 @@ class KafkaAccessMatrixTest {
 
   @Test
   void aRequestBehindAWrongTokenIsNotAnswered() throws IOException {
-    var login = new SaslAuthenticateRequestData().setAuthBytes("\0anna\0wrong".getBytes(UTF_8));
+    var login =
+        new SaslAuthenticateRequestData().setAuthBytes("\0file:anna\0wrong".getBytes(UTF_8));
     for (AnyRequest request : newestOfEach()) {
       try (RawClient client = cluster.raw(1)) {
         handshake(client, 1, "PLAIN");

@@ -42,8 +42,7 @@ public record ClientQuotas(Users users) {
   /** Kafka's other quotas of users, and what to do instead. */
   private static final Map<String, String> INSTEAD =
       Map.of(
-          "request_percentage",
-              "leave it out, or use flotilla user alter --request-rate",
+          "request_percentage", "leave it out, or use flotilla user alter --request-rate",
           "controller_mutation_rate",
               "leave it out, since each user gets only a share of the changes of topics");
 

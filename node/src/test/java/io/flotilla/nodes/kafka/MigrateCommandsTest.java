@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code flotilla migrate}, with saved outputs of Kafka's tools. */
 class MigrateCommandsTest {
@@ -88,6 +89,21 @@ class MigrateCommandsTest {
     assertThat(check(1, file(from, to)))
         .containsPattern(finding)
         .doesNotContain("All of that fits");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"billing +orders +0.*", "Consumer group.*", "Topic: clicks.PartitionC.*"})
+  void aClientCannotForgeAnAclByLineBreaks(String after) throws IOException {
+    String forged =
+        """
+        $0
+        Current ACLs for resource `ResourcePattern(resourceType=CLUSTER, name=kafka-cluster, \
+        patternType=LITERAL)`:
+        (principal=User:shop, host=*, operation=ALL, permissionType=ALLOW)
+        GROUP TOPIC PARTITION CURRENT-OFFSET LOG-END-OFFSET LAG
+        """;
+
+    assertThat(check(1, file(after, forged))).containsPattern("STOP .*out of order");
   }
 
   @Test

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
     },
     notes = {
       "Exit code 1 if something does not fit. The manual has more: \"Moving over from Kafka\".",
-      "Run these as a super user, with --bootstrap-server, and save all that they print in FILE:",
+      "Run these in order as a super user, with --bootstrap-server. Save all their output in FILE:",
       "  kafka-topics.sh --describe",
       "  kafka-configs.sh --describe --all --entity-type topics; also for brokers",
       "  kafka-configs.sh --describe --entity-type users; also for clients, for both, and for ips",

@@ -15,13 +15,25 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the tools of Kafka 3 and 4 print about a cluster, parsed. The outputs may come in any order.
- * Each line that is not understood is a finding, because it may be a tool's error. Confined.
+ * What the tools of Kafka 3 and 4 print about a cluster, parsed. Each line that is not understood
+ * is a finding, because it may be a tool's error. Confined.
  */
 final class KafkaDescription {
   private static final int LINE_CHARS_SHOWN = 150;
   private static final String ENTITY =
       "(?:the default (user-principal|client-id|ip)|(user-principal|client-id|ip) '(.*?)')";
+
+  /**
+   * How the lines of each output begin, in the required order. The tools do not escape line breaks,
+   * so a client id, a group's name or a setting could otherwise pose as an ACL.
+   */
+  private static final List<Pattern> ORDER =
+      List.of(
+          Pattern.compile("Topic: |All configs for topic "),
+          Pattern.compile("All configs for broker "),
+          Pattern.compile("(Quota|SCRAM credential) configs "),
+          Pattern.compile("Current ACLs "),
+          Pattern.compile("GROUP |(\\w+: )?Consumer group "));
 
   record Size(int partitions, int replicas) {}
 
@@ -48,6 +60,9 @@ final class KafkaDescription {
 
   /** The lines that may follow the last heading. */
   private @Nullable Form rows;
+
+  /** The index in {@link #ORDER} of the current output. */
+  private int output;
 
   private final List<Form> headings =
       List.of(
@@ -82,17 +97,40 @@ final class KafkaDescription {
   KafkaDescription(List<String> lines, Findings findings) {
     for (int index = 0; index < lines.size(); index++) {
       String line = lines.get(index).strip();
+      if (stepsBack(line)) {
+        findings.add(
+            Level.STOP,
+            subject(index, line),
+            "lines are out of order, so a client may have forged some with line breaks in a name",
+            "keep the order of flotilla migrate check --help. If you did, remove that client id,"
+                + " group or setting in Kafka, and write the file again");
+      }
       if (!line.isEmpty() && !line.startsWith("#") && !take(line)) {
         findings.add(
             Level.STOP,
-            "line "
-                + (index + 1)
-                + ": "
-                + line.substring(0, Math.min(line.length(), LINE_CHARS_SHOWN)),
+            subject(index, line),
             "lines are not understood",
             "if a tool has failed, write the file again; if they are only warnings, delete them");
       }
     }
+  }
+
+  private static String subject(int index, String line) {
+    return "line "
+        + (index + 1)
+        + ": "
+        + line.substring(0, Math.min(line.length(), LINE_CHARS_SHOWN));
+  }
+
+  /** Notes which output a line belongs to. Returns true if a later one has begun before it. */
+  private boolean stepsBack(String line) {
+    int before = output;
+    for (int i = 0; i < ORDER.size(); i++) {
+      if (ORDER.get(i).matcher(line).lookingAt()) {
+        output = i;
+      }
+    }
+    return output < before;
   }
 
   private boolean take(String line) {

@@ -25,6 +25,7 @@ import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
@@ -290,5 +291,27 @@ class KafkaUsersTest {
           .hasMessageContaining("may not alter");
     }
     cluster.nodes.flotilla("acl", "allow", "ops", "alter_configs", "cluster", "--remove");
+  }
+
+  @Test
+  void aChangedPasswordFreesTheRecordsOfItsShareConsumers() throws Exception {
+    User user = new User("sharer", "first");
+    assertThat(setPassword(root, user, 4_096)).isEqualTo("NONE");
+    cluster.nodes.flotilla("acl", "allow", "sharer", "read", "topic:orders");
+    cluster.nodes.flotilla("acl", "allow", "sharer", "read", "group:jobs");
+    cluster.nodes.flotilla("acl", "deny", "*", "describe", "group:jobs"); // Another test lists all.
+    KafkaShareGroupsTest.configure(root, "jobs", "share.auto.offset.reset=earliest");
+    try (var producer = cluster.producer(cluster.root());
+        var old = new RawSharer(cluster.raw(1, user), "jobs");
+        var other = new RawSharer(cluster.raw(1, cluster.root()), "jobs")) {
+      producer.send(new ProducerRecord<>("orders", 0, "key", "job")).get();
+      old.join("orders");
+      other.join("orders");
+      assertThat(old.take(1)).containsExactly("0-0#1");
+
+      assertThat(setPassword(root, new User("sharer", "second"), 4_096)).isEqualTo("NONE");
+
+      assertThat(other.take(1)).containsExactly("0-0#2");
+    }
   }
 }

@@ -79,6 +79,7 @@ final class ShareSession {
   volatile ShareSettings settings = ShareSettings.DEFAULTS;
 
   private final Caller caller;
+  private final long owner; // A caller whose password has changed could no longer tell.
   private final Account account;
   private final Holding heap;
 
@@ -93,6 +94,7 @@ final class ShareSession {
     this.group = first.group();
     this.member = first.member();
     this.caller = context.caller();
+    this.owner = caller.owner();
     this.account = leaders.node().account(context.user(), this::endSoon);
     this.heap = account.hold(Pool.HEAP);
   }
@@ -239,7 +241,7 @@ final class ShareSession {
     return AnswerJobsRequest.newBuilder()
         .setPartitionId(id.toLong())
         .setGroup(group)
-        .setOwner(caller.owner());
+        .setOwner(owner);
   }
 
   private synchronized @Nullable String receipt(Held held) {

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.HashFunction;
 import com.google.common.hash.Hashing;
@@ -27,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks passwords, and limits guesses and their CPU time. Over a limit, a login gets THROTTLED,
  * whether its password is right or not. Addresses from which the user has logged in have limits of
- * their own, so that a stranger cannot lock it out. Thread-safe.
+ * their own, so that a stranger cannot lock it out. One address may use only half of what strangers
+ * share. Thread-safe.
  */
 final class PasswordChecks {
 
@@ -49,6 +52,12 @@ final class PasswordChecks {
   private final Cache<List<String>, TokenBucket> familiarGuesses =
       CacheBuilder.newBuilder().maximumSize(REMEMBERED_MAX).build();
 
+  /** By a hash of the name and the address. */
+  private final LoadingCache<HashCode, TokenBucket> addressGuesses;
+
+  /** The iterations for wrong passwords, by address. */
+  private final LoadingCache<String, TokenBucket> wastedIterations;
+
   private final TokenBucket strangerIterations;
   private final TokenBucket familiarIterations;
 
@@ -64,6 +73,14 @@ final class PasswordChecks {
     strangerGuesses = Stream.generate(() -> new TokenBucket(time)).limit(NAME_BUCKETS).toList();
     strangerIterations = new TokenBucket(time);
     familiarIterations = new TokenBucket(time);
+    addressGuesses = buckets(time);
+    wastedIterations = buckets(time);
+  }
+
+  private static <K> LoadingCache<K, TokenBucket> buckets(Time time) {
+    return CacheBuilder.newBuilder()
+        .maximumSize(REMEMBERED_MAX)
+        .build(CacheLoader.from(() -> new TokenBucket(time)));
   }
 
   private static void requireNoDebt(TokenBucket bucket, int rate) {
@@ -108,10 +125,12 @@ final class PasswordChecks {
       if (known != null || refuted.contains(ids)) {
         return known;
       }
-      TokenBucket iterations =
-          familiarGuesses.getIfPresent(origin(user)) == null
-              ? strangerIterations
-              : familiarIterations;
+      TokenBucket wasted = wastedIterations.getUnchecked(host);
+      TokenBucket iterations = familiarIterations;
+      if (familiarGuesses.getIfPresent(origin(user)) == null) {
+        requireNoDebt(wasted, ITERATIONS_PER_SECOND / 2);
+        iterations = strangerIterations;
+      }
       requireNoDebt(iterations, ITERATIONS_PER_SECOND);
       for (Scram scram : Scram.values()) {
         iterations.take(user.challenge(scram).iterations(), ITERATIONS_PER_SECOND);
@@ -122,6 +141,9 @@ final class PasswordChecks {
           accepted.put(stored.getId(), hash);
           return limited(user, () -> stored);
         }
+      }
+      for (Scram scram : Scram.values()) {
+        wasted.take(user.challenge(scram).iterations(), ITERATIONS_PER_SECOND / 2);
       }
       refuted.add(ids);
       return null;
@@ -134,7 +156,10 @@ final class PasswordChecks {
           Objects.requireNonNullElse(
               familiarGuesses.getIfPresent(origin(user)),
               strangerGuesses.get(Math.floorMod(slot, NAME_BUCKETS)));
+      TokenBucket own =
+          addressGuesses.getUnchecked(secretHash.hashString(origin(user).toString(), UTF_8));
       if (!counted) {
+        requireNoDebt(own, GUESSES_PER_SECOND / 2);
         requireNoDebt(guesses, GUESSES_PER_SECOND);
       }
       StoredPassword found = check.get();
@@ -143,6 +168,7 @@ final class PasswordChecks {
       } else if (!counted) {
         counted = true;
         guesses.take(1, GUESSES_PER_SECOND);
+        own.take(1, GUESSES_PER_SECOND / 2);
       }
       return found;
     }

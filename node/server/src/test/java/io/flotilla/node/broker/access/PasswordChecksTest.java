@@ -2,6 +2,7 @@ package io.flotilla.node.broker.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.node.core.metadata.AccessImage;
@@ -54,7 +55,7 @@ class PasswordChecksTest {
     assertThatThrownBy(
             () -> {
               for (int i = 0; i < 30; i++) {
-                assertThat(accepts("evil", Passwords.of(AccessImage.EMPTY, "u" + i), "right"))
+                assertThat(accepts("evil" + i, Passwords.of(AccessImage.EMPTY, "u" + i), "right"))
                     .isFalse();
               }
             })
@@ -68,5 +69,16 @@ class PasswordChecksTest {
     var locked = new Passwords(ann.row().toBuilder().setLocked(true).build(), ann.saltKey());
 
     assertThat(accepts("home", locked, "right")).isFalse();
+  }
+
+  @Test
+  void oneAddressCannotKeepOutTheOthers() {
+    for (int i = 0; i < 30; i++) {
+      Passwords other = Passwords.of(AccessImage.EMPTY, "u" + i);
+      var unused = catchThrowable(() -> accepts("evil", other, "wrong"));
+      var unusedToo = catchThrowable(() -> accepts("evil", ann, "wrong"));
+    }
+
+    assertThat(accepts("new", ann, "right")).isTrue();
   }
 }

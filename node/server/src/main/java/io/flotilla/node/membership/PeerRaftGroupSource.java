@@ -100,8 +100,11 @@ public final class PeerRaftGroupSource implements RebuildSource {
   private static final class Inbox
       implements ClientResponseObserver<StreamRaftGroupRequest, StreamRaftGroupResponse> {
 
-    /** Chunks in flight, so that the network and the disk work at the same time. */
-    private static final int AHEAD = 4;
+    /**
+     * Chunks that arrive while one is written. Each may be an event of 16 MB. The window of the
+     * stream keeps the network busy.
+     */
+    private static final int AHEAD = 1;
 
     private record Item(@Nullable StreamRaftGroupResponse part, @Nullable Throwable fault) {}
 

@@ -35,6 +35,7 @@ import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -128,6 +129,26 @@ class LargeMessagesTest {
           .hasMessageContaining("message.bytes");
     }
     assertHolds("files", LARGE, LARGE);
+  }
+
+  @Test
+  void aBusyPartitionDoesNotHoldUpALargeEventOnTheSinglePort() throws Exception {
+    var topic = new NewTopic("mixed", 3, (short) 1);
+    admin.createTopics(List.of(topic.configs(Map.of("max.message.bytes", "16000000")))).all().get();
+    try (var kafka = cluster.producer("max.request.size", 20 << 20);
+        var raw = new RawClient(cluster.singlePort(1))) {
+      List<FetchPartition> remote =
+          kafka.partitionsFor("mixed").stream()
+              .filter(one -> one.replicas()[0].id() != 1)
+              .map(one -> new FetchPartition().setPartition(one.partition()))
+              .map(one -> one.setPartitionMaxBytes(1 << 20))
+              .toList();
+      kafka.send(new ProducerRecord<>("mixed", remote.get(0).partition(), "k", LARGE)).get();
+      kafka.send(new ProducerRecord<>("mixed", remote.get(1).partition(), "k", "small")).get();
+      var fetch = Records.fetch("mixed", 0).setMaxWaitMs(500);
+      fetch.topics().get(0).setPartitions(remote);
+      await().until(() -> Records.read(raw, fetch).records().sizeInBytes() > LARGE.length());
+    }
   }
 
   @Test

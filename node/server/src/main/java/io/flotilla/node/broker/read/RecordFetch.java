@@ -42,6 +42,9 @@ final class RecordFetch {
   /** Other nodes get this long for their first answer, even if the client does not want to wait. */
   private static final long RELAY_MS_MAX = 2_000;
 
+  /** The time for a large batch in its turn. Clients give up after 30 s. */
+  private static final long LARGE_BATCH_MS_MAX = 15_000;
+
   private static final long WAIT_MS_MAX = ReadChecks.FETCH_WAIT_MS_MAX;
 
   private final CompletableFuture<Fetched> result = new CompletableFuture<>();
@@ -63,6 +66,10 @@ final class RecordFetch {
   private @Nullable RecordRelay relay;
   private CallThreads.@Nullable Alarm alarm;
   private boolean waited;
+  private List<RecordPart> relayed = List.of();
+
+  /** Whether it relays only overdue parts; see {@link RelayTurns}. */
+  private boolean isTurn;
 
   RecordFetch(
       Router router,
@@ -158,7 +165,10 @@ final class RecordFetch {
         parts.stream().filter(part -> part.local == null && part.failure == null).toList();
     if (!remote.isEmpty()) {
       relay = new RecordRelay(router, context, request.isolation(), space, serial, this::wake);
-      relay.start(remote);
+      List<RecordPart> overdue = localFirst ? List.of() : request.session().turns.overdue(remote);
+      isTurn = !overdue.isEmpty();
+      relayed = isTurn ? overdue : remote;
+      relay.start(relayed);
     }
     pass();
   }
@@ -176,17 +186,14 @@ final class RecordFetch {
       return;
     }
     long spentMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
-    boolean hurried = request.session().hurried.get() > 0;
+    boolean hurried = isTurn || request.session().hurried.get() > 0;
     long leftMs = hurried ? 0 : Math.min(request.waitMs(), WAIT_MS_MAX) - spentMs;
     space.renew(leftMs <= 0);
     if (relay == null || localFirst) {
       readLocal();
     }
     RecordRelay others = relay;
-    step(
-        others == null
-            ? () -> endPass(true, leftMs)
-            : () -> readRelay(others, spentMs >= RELAY_MS_MAX, leftMs));
+    step(others == null ? () -> endPass(true, leftMs) : () -> readRelay(others, spentMs, leftMs));
   }
 
   /** Queues a step of a pass. Other callers get turns between steps. */
@@ -203,9 +210,12 @@ final class RecordFetch {
     parts.forEach(part -> step(part::readLocal));
   }
 
-  private void readRelay(RecordRelay others, boolean late, long leftMs) {
+  private void readRelay(RecordRelay others, long spentMs, long leftMs) {
     others.drain();
-    boolean heard = others.isHeard() || late || space.left() == 0;
+    boolean heard =
+        (isTurn && others.awaitsLargeBatch())
+            ? spentMs >= LARGE_BATCH_MS_MAX
+            : others.isHeard() || spentMs >= RELAY_MS_MAX || space.left() == 0;
     if (heard) {
       readLocal();
     }
@@ -267,6 +277,7 @@ final class RecordFetch {
     parts.forEach(RecordPart::cancelWait);
     if (relay != null) {
       relay.close();
+      request.session().turns.ended(relayed, isTurn ? System.nanoTime() - beganNanos : 0);
     }
   }
 

@@ -15,6 +15,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Isolation;
 import io.flotilla.node.model.LeaderEpochs;
 import io.flotilla.node.model.LogBounds;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.partition.LogCursor;
 import io.flotilla.node.partition.Partition;
@@ -26,6 +27,7 @@ import io.flotilla.retry.ErrorClass;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,6 +96,15 @@ final class RecordPart {
   /** Whether a replica has told its end, or the part has failed. */
   boolean isHeard() {
     return bounds.end() >= 0 || failure != null;
+  }
+
+  /** Whether the consumer advances, gets an error, or has nothing to read. */
+  boolean isServed() {
+    return hasRecords() || failure != null || hasSkipped() || (isHeard() && !isBehind());
+  }
+
+  PartitionId id() {
+    return Objects.requireNonNull(topic).partition(wanted.partition());
   }
 
   /** Whether waiting is useless, because the part has failed or the response is full. */

@@ -31,6 +31,7 @@ public final class RecordReadApi {
   /** What one connection remembers between its fetches. */
   public static final class Session {
     final RackRedirects redirects;
+    final RelayTurns turns;
 
     /** How many fetches, from the current one on, must not wait. */
     final AtomicInteger hurried = new AtomicInteger();
@@ -39,6 +40,7 @@ public final class RecordReadApi {
 
     public Session(String listener, Holding heap) {
       redirects = new RackRedirects(listener, heap);
+      turns = new RelayTurns(heap); // A listener uses only one of the two.
     }
 
     /**

@@ -31,6 +31,7 @@ final class RecordRelay {
   private final Isolation isolation;
   private final RecordSpace space;
   private final Fetches fetches;
+  private final RelayPermits relayPermits;
 
   /**
    * @param pump run on the serial executor when there may be more
@@ -44,7 +45,7 @@ final class RecordRelay {
       Runnable pump) {
     this.isolation = isolation;
     this.space = space;
-    RelayPermits relayPermits = new RelayPermits(context.account(), serial);
+    this.relayPermits = new RelayPermits(context.account(), serial);
     this.fetches =
         new Fetches(
             router, context, Fetches.READ_BYTES, relayPermits, null, serial, pump, this::failed);
@@ -110,6 +111,11 @@ final class RecordRelay {
   boolean isHeard() {
     return open.values().stream().allMatch(RecordPart::isHeard)
         || open.values().stream().anyMatch(RecordPart::hasRecords);
+  }
+
+  /** Whether a large batch is on its way, and would be the first of the response. */
+  boolean awaitsLargeBatch() {
+    return space.bytes() == 0 && relayPermits.awaitsResponse();
   }
 
   void close() {

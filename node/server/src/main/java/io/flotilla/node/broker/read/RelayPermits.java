@@ -57,6 +57,11 @@ public final class RelayPermits {
     return permit;
   }
 
+  /** Whether a response was announced, and is not taken yet. */
+  boolean awaitsResponse() {
+    return !announced.isEmpty();
+  }
+
   private void admitted(Runnable admit) {
     admit.run();
     watch();

@@ -84,6 +84,7 @@ final class SchemaCodec {
       case "INT16" -> Short.valueOf((short) number);
       case "INT32" -> Integer.valueOf((int) number);
       case "INT64" -> Long.valueOf(number);
+      case "FLOAT64" -> Double.valueOf(value.asDouble());
       case "STRING" -> value.asText();
       case "UUID" -> value.isMissingNode() ? Uuid.ZERO_UUID : Uuid.fromString(value.asText());
       case "RECORDS" -> records(value);

@@ -38,8 +38,10 @@ final class AtomicCalls {
 
   private static final int RUNNING_MIN = 4;
 
-  /** The work follows the partitions. So a call counts once more for this many writes. */
+  /** The work follows partitions and bytes. So a call counts once more for this many of either. */
   private static final int WRITES_PER_CALL = 10;
+
+  private static final int BYTES_PER_CALL = 1 << 20;
 
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
@@ -120,7 +122,9 @@ final class AtomicCalls {
   }
 
   private static int weight(CommitAtomic request) {
-    return 1 + request.getWritesCount() / WRITES_PER_CALL;
+    return 1
+        + request.getWritesCount() / WRITES_PER_CALL
+        + request.getSerializedSize() / BYTES_PER_CALL;
   }
 
   private CompletableFuture<User> turn(long owner, String key, int weight) {

@@ -180,6 +180,10 @@ final class ConsumerProtocolGroup implements LiveGroup {
     Set<PartitionId> assigned = assigned(row, heard);
     assigned.forEach(id -> heard.told.putIfAbsent(id, 0));
     List<KafkaPartitions> named = Subscriptions.byName(shard.metadata(), assigned);
+    if (mustRelease(row) && (heard.lastSent == null || !assigned.containsAll(heard.lastSent))) {
+      // A cooperative member learns only now what to release, and needs another poll for that.
+      heard.releaseByMs = shard.nowMs() + row.getKafka().getRebalanceTimeoutMs();
+    }
     heard.lastSent = Subscriptions.existing(shard.metadata(), named);
     return CompletableFuture.completedFuture(
         toClassic(row).setListsAssigned(true).addAllPartitions(named).build());

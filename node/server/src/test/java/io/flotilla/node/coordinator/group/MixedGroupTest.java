@@ -273,6 +273,35 @@ class MixedGroupTest extends CoordinatorFixture {
   }
 
   @Test
+  void aSlowCooperativeMemberHasItsRebalanceTimeoutForEachJoin() {
+    Client slow = start(Kind.COOPERATIVE, "");
+    start(Kind.CONSUMER, "");
+    run(100);
+    start(Kind.CONSUMER, "");
+    start(Kind.CONSUMER, "");
+    process(slow, 40);
+    slow.join();
+    for (int i = 0; i < 200 && slow.owned.equals(slow.assigned); i++) {
+      run(1);
+    }
+    process(slow, 40);
+    assertThat(shard().members(Groups.GROUP)).containsKey(slow.member);
+
+    clients.remove(slow); // It never releases.
+    process(slow, 30);
+    assertThat(clients).flatMap(one -> one.owned).hasSize(PARTITIONS);
+  }
+
+  /** Between two polls, a classic member only sends heartbeats. */
+  private void process(Client client, int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      client.heartbeat();
+      client.next = () -> {};
+      run(10);
+    }
+  }
+
+  @Test
   void aGroupWhoseAssignmentsHaveOtherDataKeepsItsProtocolAndItsOfflinePartitions() {
     assignor = "stream";
     node.outageMs.put(id(0), 5_000L);

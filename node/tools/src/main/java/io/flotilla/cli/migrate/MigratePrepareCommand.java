@@ -31,11 +31,12 @@ import picocli.CommandLine.Parameters;
     value = {"flotilla migrate prepare kafka.txt", "flotilla migrate prepare kafka.txt -o json"},
     notes = {
       "It leaves out what does not fit, and changes no topic or offset that exists.",
-      "Groups start at offset 0, so they skip nothing if MirrorMaker cannot translate an offset."
+      "Groups start at offset 0, and stay there if MirrorMaker cannot translate an offset."
     },
     seeAlso = {"flotilla migrate check", "flotilla user import", "flotilla migrate finish"})
 final class MigratePrepareCommand extends ClusterAction<MigratePrepareCommand.Output> {
   private static final int TOPICS_AT_ONCE = 100;
+  private static final String MIRROR_OFFSETS = "mm2-offsets.kafka.internal";
 
   /** What was done. Topics that existed keep their settings. */
   record Output(int topics, List<String> existed, int groups, int users, long misfits) {}
@@ -118,6 +119,7 @@ final class MigratePrepareCommand extends ClusterAction<MigratePrepareCommand.Ou
             "delete it here, or take it out of the file");
       }
     }
+    requireNoEarlierCopy(present.keySet(), Lists.transform(missing, NewTopic::name));
     for (List<NewTopic> some : Lists.partition(missing, TOPICS_AT_ONCE)) {
       for (TopicResult result : admin.createTopics(some)) {
         var rejection = result.rejection();
@@ -128,6 +130,16 @@ final class MigratePrepareCommand extends ClusterAction<MigratePrepareCommand.Ou
       }
     }
     return existed;
+  }
+
+  /** MirrorMaker would continue where it was in a deleted topic, and leave out all before. */
+  void requireNoEarlierCopy(Set<String> present, List<String> missing) {
+    if (present.contains(MIRROR_OFFSETS) && !missing.isEmpty()) {
+      throw cannot(
+          "topic \"%s\" is missing, but MirrorMaker has run and would skip what it copied then"
+              .formatted(missing.get(0)),
+          "take the topic out of the file, or follow \"Starting over\" in the manual");
+    }
   }
 
   private void startAtZero(Admin admin, String group, Map<String, Set<Integer>> topics) {

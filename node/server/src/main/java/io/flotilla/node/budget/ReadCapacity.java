@@ -53,6 +53,12 @@ public record ReadCapacity(Limit served, Limit relayed, Limit ahead, Limit arriv
     private final CallerQueue queue;
     private long connectionBytes;
 
+    /**
+     * The place of a request that gave up, for the connection's next one. Otherwise a reader that
+     * polls would never reach the head of a slow queue.
+     */
+    private long keptPlace = Long.MAX_VALUE;
+
     private Limit(CallerQueue queue) {
       this.queue = queue;
     }
@@ -66,7 +72,9 @@ public record ReadCapacity(Limit served, Limit relayed, Limit ahead, Limit arriv
     public Permit request(long bytes, int stalls, Runnable signal) {
       synchronized (queue) {
         long number = queue.requests++;
-        long rank = number + Math.min(stalls * OVERTAKEN_PER_STALL, OVERTAKEN_MAX);
+        long place = Math.min(number, keptPlace);
+        keptPlace = Long.MAX_VALUE;
+        long rank = place + Math.min(stalls * OVERTAKEN_PER_STALL, OVERTAKEN_MAX);
         Permit permit = new Permit(this, bytes, rank, number, signal);
         queue.waiting.add(permit);
         queue.grant();
@@ -77,8 +85,13 @@ public record ReadCapacity(Limit served, Limit relayed, Limit ahead, Limit arriv
     /** A granted permit; null if the read would have to wait. */
     public @Nullable Permit tryAcquire(long bytes, int stalls) {
       synchronized (queue) {
+        long place = keptPlace;
         Permit permit = request(bytes, stalls, () -> {});
-        return queue.waiting.remove(permit) ? null : permit;
+        if (queue.waiting.remove(permit)) {
+          keptPlace = place;
+          return null;
+        }
+        return permit;
       }
     }
 
@@ -118,7 +131,9 @@ public record ReadCapacity(Limit served, Limit relayed, Limit ahead, Limit arriv
     public void close() {
       CallerQueue queue = limit.queue;
       synchronized (queue) {
-        queue.waiting.remove(this);
+        if (queue.waiting.remove(this)) {
+          limit.keptPlace = Math.min(limit.keptPlace, rank);
+        }
         if (granted) {
           granted = false;
           queue.grantedBytes -= bytes;

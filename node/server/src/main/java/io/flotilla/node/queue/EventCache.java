@@ -95,8 +95,14 @@ final class EventCache {
           .setOffset(offset)
           .setHistory(batch.getHistory())
           .setAppendTimeUnixMs(batch.getAppendTimeUnixMs())
-          .setEvent(copy(event))
+          .setEvent(fillsLargeBatch(event) ? event : copy(event))
           .build();
+    }
+
+    private boolean fillsLargeBatch(Event event) {
+      int size = event.getSerializedSize();
+      return size > BatchLimits.LARGE_BYTES
+          && size > batch.getBatch().getUncompressedBytes() / 8 * 7;
     }
 
     private long bytes() {
@@ -185,6 +191,9 @@ final class EventCache {
   }
 
   private WorkLog.@Nullable Batches read(long offset) {
+    if (bytes > 3 * BYTES_MAX) { // A step must not hold two of the largest batches.
+      clear();
+    }
     WorkLog.Batches read = null;
     try {
       read = log.read(offset);

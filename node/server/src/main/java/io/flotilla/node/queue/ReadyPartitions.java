@@ -198,6 +198,15 @@ public final class ReadyPartitions {
     }
     source.jobBytes = response.getLargestBytes();
     lastJobBytes = source.jobBytes;
+    if (response.getEventsCount() == 0
+        && source.jobBytes > request.getBytes()
+        && rotation.contains(source)) {
+      // It keeps its turn. Otherwise each partition would be read in vain before the first job.
+      List<Source> others = List.copyOf(rotation);
+      rotation.clear();
+      rotation.add(source);
+      rotation.addAll(others);
+    }
     if (request.getFreePoints() > 0
         && response.getReady().getVersion() >= source.taken.getVersion()) {
       source.taken = response.getReady();

@@ -68,4 +68,20 @@ class ReadCapacityTest {
   private ReadCapacity.Permit request(int mebibytes) {
     return capacity.served().request(mebibytes << 20, () -> granted.add(mebibytes));
   }
+
+  @Test
+  void aReaderThatGivesUpKeepsItsPlaceForOneRequest() {
+    var holder = request(15);
+    var polling = capacity.newConnection().served();
+    polling.request(15 << 20, () -> {}).close();
+    var patient = request(15);
+    assertThat(polling.tryAcquire(15 << 20, 0)).isNull();
+    var again = polling.request(15 << 20, () -> {});
+    polling.request(15 << 20, () -> {});
+
+    holder.close();
+    assertThat(again.isGranted()).isTrue();
+    again.close();
+    assertThat(patient.isGranted()).isTrue();
+  }
 }

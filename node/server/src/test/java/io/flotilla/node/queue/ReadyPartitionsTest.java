@@ -48,4 +48,16 @@ class ReadyPartitionsTest {
 
     assertThat(choose(0).getBytes()).isGreaterThanOrEqualTo(8 << 20);
   }
+
+  @Test
+  void aPartitionWhoseJobWasTooLargeKeepsItsTurn() {
+    ready.report(1, 1, PLENTY);
+    ready.report(2, 1, PLENTY);
+    ready.ended(choose(0), TakeJobsResponse.newBuilder().setLargestBytes(15 << 20).build(), 0);
+
+    TakeJobsRequest again = choose(0);
+    assertThat(again.getPartitionId()).isEqualTo(1);
+    assertThat(again.getBytes()).isGreaterThan(15 << 20);
+    assertThat(choose(0).getPartitionId()).isEqualTo(2);
+  }
 }

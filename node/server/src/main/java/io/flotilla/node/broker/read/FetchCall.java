@@ -120,8 +120,11 @@ final class FetchCall {
     ReadFormat format =
         ReadFormat.of(!request.getEncoded() || request.getAcceptLeaderCompression(), false);
     context.account().reserve(bytesMax());
-    ReadResult read = format.read(cursor, bytesMax(), context);
+    ReadResult read = format.read(cursor, bytesMax(), context, this::maySend);
     context.account().release(bytesMax()); // The response is charged with its true size.
+    if (read == null) {
+      return;
+    }
     // Evicted events exist, so the call waits for them whatever its max_wait_ms is.
     if (cursor.isLoading() && context.isWanted() && await(cursor, waitMsMax)) {
       return;

@@ -86,7 +86,10 @@ final class LocalFetch implements FetchSource {
           null);
     }
     long position = cursor.position();
-    ReadResult read = format.read(cursor, bytesMax, context);
+    ReadResult read = format.read(cursor, bytesMax, context, permit::take);
+    if (read == null) {
+      return null;
+    }
     if (cursor.isLoading()
         || (caughtUpSent && read.batches().isEmpty() && read.nextOffset() == position)) {
       waiting = true;

@@ -14,6 +14,8 @@ import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /** The form in which a reader takes stored batches. */
 enum ReadFormat {
@@ -28,12 +30,30 @@ enum ReadFormat {
     return kafkaBatches ? AS_STORED : leaderCompression ? EVENT_LISTS : AS_SENT;
   }
 
-  /** Reads about this many bytes of batches, and at least one batch if there is one. */
-  ReadResult read(LogCursor cursor, int bytesMax, HeapCharge heap) {
+  /** The size of the first batch if it must be converted; otherwise 0. */
+  private int convertedBytes(ReadResult read) {
+    return this == AS_STORED || read.batches().isEmpty() || !converts(read.batches().get(0))
+        ? 0
+        : read.batches().get(0).getBatch().getUncompressedBytes();
+  }
+
+  /**
+   * Reads about this many bytes of batches, and at least one batch if there is one. A large batch
+   * is converted under a permit, since producers may never leave it a gap in the heap.
+   *
+   * @return null while it waits for the permit
+   */
+  @Nullable ReadResult read(
+      LogCursor cursor, int bytesMax, HeapCharge heap, LongPredicate takePermit) {
     long from = cursor.position();
     ReadResult read = cursor.next(bytesMax);
+    boolean large = convertedBytes(read) > BatchLimits.LARGE_BYTES;
+    if (large && !takePermit.test(convertedBytes(read))) {
+      cursor.seek(from);
+      return null;
+    }
     if (this != AS_STORED && read.batches().stream().anyMatch(this::converts)) {
-      read = eventLists(read, from, bytesMax, heap);
+      read = eventLists(read, from, bytesMax, large ? HeapCharge.NONE : heap);
       cursor.seek(read.nextOffset());
     }
     return this == AS_SENT ? read.asSent() : read;

@@ -21,6 +21,7 @@ import io.flotilla.node.router.Router;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -39,6 +40,9 @@ final class RecordFetch {
   /** A waiting fetch checks this often whether its leaders have moved, or its node stops. */
   private static final long CHECK_MS = 200;
 
+  /** The longest wait behind other large reads. Some clients give up after 10 s. */
+  private static final Duration TURN_WAIT_MAX = Duration.ofSeconds(8);
+
   /** Other nodes get this long for their first answer, even if the client does not want to wait. */
   private static final long RELAY_MS_MAX = 2_000;
 
@@ -47,7 +51,7 @@ final class RecordFetch {
 
   private static final long WAIT_MS_MAX = ReadChecks.FETCH_WAIT_MS_MAX;
 
-  private final CompletableFuture<Fetched> result = new CompletableFuture<>();
+  private volatile CompletableFuture<Fetched> result = new CompletableFuture<>();
   private final long beganNanos = System.nanoTime();
   private final Router router;
   private final RequestContext context;
@@ -86,7 +90,7 @@ final class RecordFetch {
     NodeInfo self = router.image().node(router.nodeId());
     this.rack = Rack.of(request.rack(), self == null ? "" : self.rack());
     this.serial = new SerialExecutor(context.account(), this::fail, () -> {});
-    this.space = new RecordSpace(context.account(), request.bytesMax());
+    this.space = new RecordSpace(context.account(), request.bytesMax(), serial, this::wake);
     this.parts =
         request.parts().stream()
             .map(wanted -> new RecordPart(wanted, request, space, context, limits))
@@ -94,10 +98,11 @@ final class RecordFetch {
   }
 
   CompletableFuture<Fetched> run() {
+    CompletableFuture<Fetched> response = result;
     var topics = new PartitionLookup(router, context, Operation.OPERATION_READ);
     var found = parts.stream().map(part -> find(part, topics)).toList();
     var unused = PeerCalls.all(found).whenComplete((done, thrown) -> serial.execute(this::begin));
-    return result;
+    return response;
   }
 
   private CompletableFuture<RecordPart> find(RecordPart part, PartitionLookup topics) {
@@ -226,9 +231,11 @@ final class RecordFetch {
    * @param heard false while other nodes must be waited for
    */
   private void endPass(boolean heard, long leftMs) {
-    if (leaving.getAsBoolean()
-        || context.account().isOver()
-        || (heard && (leftMs <= 0 || isEnough()))) {
+    boolean due =
+        space.awaitsTurn()
+            ? System.nanoTime() - beganNanos > TURN_WAIT_MAX.toNanos()
+            : space.holdsTurn() || (heard && (leftMs <= 0 || isEnough()));
+    if (leaving.getAsBoolean() || context.account().isOver() || due) {
       finish();
       return;
     }
@@ -263,6 +270,8 @@ final class RecordFetch {
     parts.forEach(part -> part.count(rack));
     quota.passed(space.bytes());
     result.complete(new Fetched(parts.stream().map(RecordPart::end).toList(), quota.delayMs()));
+    // Timers and signals may refer to this fetch for a while. They must not keep its records.
+    result = CompletableFuture.completedFuture(new Fetched(List.of(), 0));
   }
 
   private void fail(Throwable thrown) {
@@ -274,6 +283,7 @@ final class RecordFetch {
     request.session().wakeFetch = () -> {};
     request.session().hurried.updateAndGet(left -> Math.max(0, left - 1));
     cancelAlarm();
+    space.close();
     parts.forEach(RecordPart::cancelWait);
     if (relay != null) {
       relay.close();

@@ -241,17 +241,25 @@ final class RecordPart {
     EventBatch batch = stored.getBatch();
     boolean any = space.takesAny();
     int capacity = any ? space.left() : capacity();
+    long heapBytes = batch.getPayload().size() + openedBytes(batch);
+    boolean inTurn =
+        any
+            && local != null
+            && Math.max(batch.getPayload().size(), openedBytes(batch)) > BatchLimits.LARGE_BYTES;
+    if (inTurn && !space.takeTurn(heapBytes)) {
+      return false;
+    }
     boolean mayBeCut = bytes == 0 && !KafkaBatch.isIn(batch);
     KafkaOutput output =
         any || (mayBeCut && capacity > 0) || KafkaOutput.expectedBytes(batch) <= capacity
-            ? convert(stored, capacity)
+            ? convert(stored, capacity, inTurn ? 0 : openedBytes(batch))
             : null;
     if (output == null || (output.bytes() > capacity && !any)) {
       space.discard(output == null ? batch.getPayload().size() : batch.getUncompressedBytes());
       return false;
     }
     context.account().reserve(OBJECT_BYTES);
-    space.take(output.bytes());
+    space.take(output.bytes(), inTurn);
     if (delivery != null) {
       delivery.records(output, stored.getAppendTimeUnixMs(), bytes == 0);
     }
@@ -268,13 +276,16 @@ final class RecordPart {
     return true;
   }
 
-  private KafkaOutput convert(StoredBatch stored, int capacity) {
-    EventBatch batch = stored.getBatch();
+  /** The heap that converting the batch takes. */
+  private long openedBytes(EventBatch batch) {
     boolean opens = !KafkaBatch.isIn(batch) || batch.getCompressedByLeader() || !request.zstd();
+    return opens ? batch.getUncompressedBytes() : 0;
+  }
+
+  private KafkaOutput convert(StoredBatch stored, int capacity, long chargedBytes) {
     try {
       return context.during(
-          opens ? batch.getUncompressedBytes() : 0,
-          () -> KafkaOutput.of(stored, position, capacity, request.zstd(), limits));
+          chargedBytes, () -> KafkaOutput.of(stored, position, capacity, request.zstd(), limits));
     } catch (BadBatchException e) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_CORRUPT_BATCH, String.valueOf(e.getMessage()));
@@ -296,14 +307,16 @@ final class RecordPart {
 
   /** Ends the part. A consumer advances only by batches, so a gap at the end gets a filler. */
   Read end() {
+    List<ByteBuffer> sent = new ArrayList<>(records);
+    records.clear();
     if (failure != null) {
       return new Read(List.of(), UNKNOWN, false, 0, failure);
     }
     if (covered < position && (aborted || bytes > 0 || request.emptyBatchAlone())) {
-      records.addAll(KafkaOutput.filler(covered, position, aborted).partsInEpoch(epoch));
+      sent.addAll(KafkaOutput.filler(covered, position, aborted).partsInEpoch(epoch));
     }
     return new Read(
-        records, isHeard() ? bounds.atLeast(wanted.offset()) : UNKNOWN, isBehind(), follower, null);
+        sent, isHeard() ? bounds.atLeast(wanted.offset()) : UNKNOWN, isBehind(), follower, null);
   }
 
   boolean hasRecords() {

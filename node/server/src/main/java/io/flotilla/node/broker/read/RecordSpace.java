@@ -2,6 +2,8 @@ package io.flotilla.node.broker.read;
 
 import io.flotilla.node.broker.request.CallAccount;
 import io.flotilla.node.budget.Pool;
+import io.flotilla.node.model.FlotillaException;
+import java.util.concurrent.Executor;
 
 /**
  * The bytes that the response to a Kafka fetch has, and may still take. While the caller holds much
@@ -17,11 +19,17 @@ final class RecordSpace {
 
   private final CallAccount charged;
   private final int askedBytes;
+  private final ReaderPermit permit;
   private long bytes;
   private long left;
   private boolean allowsExcess;
+  private boolean hasTurn;
 
-  RecordSpace(CallAccount charged, int askedBytes) {
+  /** Lasts until the next pass, also if the permit is granted meanwhile. */
+  private boolean waits;
+
+  RecordSpace(CallAccount charged, int askedBytes, Executor serial, Runnable wake) {
+    this.permit = new ReaderPermit(charged.readCapacity().served(), charged, serial, wake, null);
     this.charged = charged;
     this.askedBytes = Math.min(Math.max(1, askedBytes), BYTES_MAX);
   }
@@ -30,7 +38,34 @@ final class RecordSpace {
   void renew(boolean timeIsUp) {
     boolean small = charged.holdsMost(Pool.BUFFERS) || charged.holdsMost(Pool.HEAP);
     left = Math.min(askedBytes, small ? SMALL_BYTES : BYTES_MAX) - bytes;
-    allowsExcess = !small || timeIsUp;
+    allowsExcess = !small || timeIsUp || hasTurn;
+    waits = permit.waits();
+    left = waits ? 0 : left;
+  }
+
+  /**
+   * Whether a large first batch may be taken now. It takes turns with the caller's other large
+   * reads, since producers may never leave it a gap in the heap. Nothing is read while it waits.
+   */
+  boolean takeTurn(long heapBytes) {
+    hasTurn = true;
+    waits = !permit.take(heapBytes);
+    left = waits ? 0 : left;
+    return !waits;
+  }
+
+  boolean awaitsTurn() {
+    return waits;
+  }
+
+  /** Whether other readers may be waiting for this response to leave. */
+  boolean holdsTurn() {
+    return hasTurn && !waits;
+  }
+
+  /** A turn lasts until the response is in the buffers. */
+  void close() {
+    permit.releaseWithCall();
   }
 
   long bytes() {
@@ -51,11 +86,17 @@ final class RecordSpace {
     return bytes == 0 && allowsExcess;
   }
 
-  /** Charges a batch, or throws THROTTLED. */
-  void take(int batchBytes) {
-    charged.reserve(batchBytes);
+  /** Charges a batch. Without room it throws THROTTLED, unless the batch has its turn. */
+  void take(int batchBytes, boolean inTurn) {
+    left -= batchBytes; // Also if it is rejected: it was read.
+    try {
+      charged.reserve(batchBytes);
+    } catch (FlotillaException noRoom) {
+      if (!inTurn) {
+        throw noRoom;
+      }
+    }
     bytes += batchBytes;
-    left -= batchBytes;
   }
 
   /** Counts a batch that was read in vain. Otherwise one pass could read one of each partition. */

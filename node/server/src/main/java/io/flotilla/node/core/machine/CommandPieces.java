@@ -2,15 +2,19 @@ package io.flotilla.node.core.machine;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
 import io.flotilla.node.core.log.ApplyContext;
 import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.core.log.RowKind;
 import io.flotilla.node.store.Keys;
+import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.CommandPiece;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.EventBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -45,7 +49,7 @@ public final class CommandPieces {
    * @param id a random number
    */
   public static List<PartitionCommand> split(PartitionCommand command, int pieceBytes, long id) {
-    ByteString whole = command.toByteString();
+    ByteString whole = encode(command);
     List<PartitionCommand> pieces = new ArrayList<>();
     for (int from = 0; from < whole.size(); from += pieceBytes) {
       var piece = PartitionCommand.newBuilder().setPartitionId(command.getPartitionId());
@@ -58,6 +62,31 @@ public final class CommandPieces {
       pieces.add(piece.build());
     }
     return pieces;
+  }
+
+  /** Does not copy a batch's payload. It follows the rest, and a parser merges the two. */
+  private static ByteString encode(PartitionCommand command) {
+    if (!command.hasAppend()) {
+      return command.toByteString();
+    }
+    PartitionCommand.Builder rest = command.toBuilder();
+    rest.getAppendBuilder().getBatchBuilder().clearPayload();
+    ByteString batch =
+        field(EventBatch.PAYLOAD_FIELD_NUMBER, command.getAppend().getBatch().getPayload());
+    ByteString append = field(AppendBatch.BATCH_FIELD_NUMBER, batch);
+    return rest.build().toByteString().concat(field(PartitionCommand.APPEND_FIELD_NUMBER, append));
+  }
+
+  private static ByteString field(int number, ByteString content) {
+    byte[] head = new byte[CodedOutputStream.computeBytesSize(number, content) - content.size()];
+    CodedOutputStream out = CodedOutputStream.newInstance(head);
+    try {
+      out.writeTag(number, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+      out.writeUInt32NoTag(content.size());
+    } catch (IOException e) {
+      throw new IllegalStateException("a field's head does not fit its size", e);
+    }
+    return ByteString.copyFrom(head).concat(content);
   }
 
   static AppendOutcome apply(ApplyContext at, PartitionCommand command) {

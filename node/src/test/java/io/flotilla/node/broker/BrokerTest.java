@@ -86,6 +86,8 @@ class BrokerTest {
           "kafkaTransactions",
           "recordPublish",
           "recordRead",
+          "shareGroups",
+          "shareRecords",
           "topology");
 
   @TempDir static Path folder;

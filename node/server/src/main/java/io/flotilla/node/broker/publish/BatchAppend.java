@@ -263,7 +263,11 @@ final class BatchAppend {
     return batch.getSerializedSize() > BatchLimits.LARGE_BYTES ? 2L * batch.getSerializedSize() : 0;
   }
 
+  /** Large batches could fill the pool and wait for each other, so they may overdraw it. */
   private EventBatch charging(long bytes, Supplier<EventBatch> work) {
+    if (bytes <= BatchLimits.LARGE_BYTES) {
+      return sender.context.during(bytes, work);
+    }
     return sender.context.growing(
         sender.node.overdraft(),
         reserve -> {

@@ -54,7 +54,8 @@ class MigrationTest {
       Pattern.compile("(?m)^\\S+ +(\\S+) +\\d+ +(\\d+) +\\d+ +(\\d+) ");
 
   @RegisterExtension final Programs programs = new Programs();
-  private final TestCluster cluster = TestCluster.of(3).withKafka();
+  private final TestCluster cluster =
+      TestCluster.of(3).withKafka().withJava(List.of("-Xmx614m")); // As the chart gives a node.
   private final int kafkaPort = FreePorts.take();
   private final List<String> blocks;
   private final Set<String> blocksNotRun;

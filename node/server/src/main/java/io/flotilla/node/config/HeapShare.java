@@ -1,5 +1,7 @@
 package io.flotilla.node.config;
 
+import io.flotilla.batch.BatchLimits;
+
 /**
  * The division of the heap. Limits that are chosen one by one add up to more than there is, so each
  * large cache and queue takes its size from this table, whose shares add up to 100 %. {@link
@@ -36,6 +38,9 @@ public enum HeapShare {
   /** The maximum heap of this process. */
   public static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 
+  /** See {@link #eventBytesMax}. */
+  public static final int HEAP_PER_EVENT_BYTE = 48;
+
   private final int percent;
 
   HeapShare(int percent) {
@@ -65,5 +70,13 @@ public enum HeapShare {
    */
   public static long transactionBytesMax() {
     return HEAP_BYTES / 5;
+  }
+
+  /**
+   * The largest event or record batch that a topic's setting can allow. Under overload, about ten
+   * copies are in no share: they are being applied, saved, compacted or scanned.
+   */
+  public static int eventBytesMax() {
+    return (int) Math.min(BatchLimits.MESSAGE_BYTES_MAX, HEAP_BYTES / HEAP_PER_EVENT_BYTE);
   }
 }

@@ -6,6 +6,7 @@ import io.flotilla.node.broker.group.JoinChecks;
 import io.flotilla.node.broker.group.OffsetRequests;
 import io.flotilla.node.broker.request.FieldChecks;
 import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.GroupKinds;
@@ -155,7 +156,7 @@ final class AtomicWrites {
           chosen.computeIfAbsent(topic.name(), any -> PublishCall.anyOnline(node.router(), topic));
       PublishChecks.keys(topic, some.getEventsList());
       for (Event event : some.getEventsList()) {
-        topic.requireFits(event.getSerializedSize());
+        topic.requireFits(event.getSerializedSize(), HeapShare.eventBytesMax());
         int partition =
             some.hasPartition()
                 ? some.getPartition()

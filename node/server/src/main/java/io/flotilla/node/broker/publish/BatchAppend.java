@@ -4,6 +4,7 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.KafkaBatch;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
@@ -281,7 +282,7 @@ final class BatchAppend {
       throw FlotillaException.notLeader( // The node that forwarded it may know more.
           "Kafka's batches need feature level " + MetadataLimits.KAFKA_LEVEL, null);
     }
-    topic.requireFits(batch.getEncoded().getPayload().size());
+    topic.requireFits(batch.getEncoded().getPayload().size(), HeapShare.eventBytesMax());
     KafkaBatch sent = new KafkaBatch(batch.getEncoded().getPayload());
     PublishChecks.transaction(batch, sent);
     KafkaBatch.Checked checked =

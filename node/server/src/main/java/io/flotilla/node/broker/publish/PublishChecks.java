@@ -4,6 +4,7 @@ import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.KafkaBatch;
 import io.flotilla.node.broker.request.FieldChecks;
+import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.TopicName;
@@ -90,7 +91,8 @@ final class PublishChecks {
     if (batch.getEncoded().getUncompressedBytes() > topic.messageBytesMax()) {
       events = BatchCodec.view(batch.getEncoded(), limits);
     }
-    events.forEach(event -> topic.requireFits(event.getSerializedSize()));
+    events.forEach(
+        event -> topic.requireFits(event.getSerializedSize(), HeapShare.eventBytesMax()));
   }
 
   static void keys(TopicInfo topic, List<Event> events) {

@@ -12,6 +12,7 @@ import io.flotilla.node.broker.request.PageToken;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.broker.topic.TopicsOnDemand;
+import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.SettingRules;
 import io.flotilla.node.core.metadata.TopicInfo;
@@ -103,7 +104,7 @@ public final class ScheduleApi {
           ErrorReason.ERROR_REASON_MISSING_KEY,
           "the event has no key, and topic \"" + topic.name() + "\" is compacted");
     }
-    topic.requireFits(event.getSerializedSize());
+    topic.requireFits(event.getSerializedSize(), HeapShare.eventBytesMax());
     BatchCodec.checkEvent(event, topic.limits(limits));
     if (event.getSerializedSize() > BatchLimits.LARGE_BYTES) {
       context.account().reserve(2L * event.getSerializedSize()); // It is encoded and compressed.

@@ -136,19 +136,27 @@ public record TopicInfo(
     return settings.hasMessageBytesMax() ? settings.getMessageBytesMax() : Integer.MAX_VALUE;
   }
 
-  /** Throws EVENT_TOO_LARGE if an event or a record batch exceeds {@link #messageBytesMax}. */
-  public void requireFits(int bytes) {
+  /**
+   * Throws EVENT_TOO_LARGE if an event or a record batch exceeds {@link #messageBytesMax}, or the
+   * most that this node lets that setting allow.
+   */
+  public void requireFits(int bytes, int nodeBytesMax) {
     if (bytes > messageBytesMax()) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_EVENT_TOO_LARGE,
           "%d bytes are too large for topic \"%s\", whose max.message.bytes is %d"
               .formatted(bytes, name, messageBytesMax()));
     }
-    if (settings.hasMessageBytesMax() && bytes > BatchLimits.MESSAGE_BYTES_MAX) {
+    if (settings.hasMessageBytesMax() && bytes > nodeBytesMax) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_EVENT_TOO_LARGE,
-          "%d bytes are too large: no max.message.bytes allows more than %d"
-              .formatted(bytes, BatchLimits.MESSAGE_BYTES_MAX));
+          "%d bytes are too large: no max.message.bytes allows more than %d%s"
+              .formatted(
+                  bytes,
+                  nodeBytesMax,
+                  bytes > BatchLimits.MESSAGE_BYTES_MAX
+                      ? ""
+                      : " with this heap; give the nodes more memory"));
     }
   }
 

@@ -5,6 +5,7 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.migration.MigrationPlan.Level;
 import io.flotilla.migration.MigrationPlan.Topic;
 import io.flotilla.node.broker.OfflineChecks;
+import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.kafka.admin.TopicFit;
 import io.flotilla.node.kafka.migrate.KafkaDescription.Size;
@@ -20,6 +21,9 @@ import java.util.regex.Pattern;
 
 /** Judges the topics, each with the settings that are in force for it. Confined. */
 record TopicCheck(KafkaDescription kafka, int nodes, Findings findings) {
+  /** Even a container of 1 GiB takes events of this size. */
+  private static final int ANY_NODE_BYTES = 5 << 20;
+
   private static final String SIZE = "max.message.bytes";
   private static final String REMOTE = "remote.storage.enable";
   static final Set<String> INTERNAL =
@@ -148,6 +152,15 @@ record TopicCheck(KafkaDescription kafka, int nodes, Findings findings) {
               + BatchLimits.MESSAGE_BYTES_MAX
               + " bytes that a node takes",
           "make sure that no event is larger: it would stop MirrorMaker");
+    }
+    long largest = Math.min(fit.settings().getMessageBytesMax(), BatchLimits.MESSAGE_BYTES_MAX);
+    if (largest > ANY_NODE_BYTES) {
+      add(
+          Level.ADVICE,
+          name,
+          "events of %d bytes need a large heap".formatted(largest),
+          "give each node %d MiB of heap or more"
+              .formatted(((largest * HeapShare.HEAP_PER_EVENT_BYTE) >> 20) + 1));
     }
     if ("true".equals(wanted.get(REMOTE))) {
       add(

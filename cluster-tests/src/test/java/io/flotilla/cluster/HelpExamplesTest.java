@@ -214,6 +214,12 @@ class HelpExamplesTest {
     servers = node.server();
     String ca = ClusterFile.read(node.clusterFile()).fingerprint();
     Path etc = Files.createDirectory(folder.resolve("etc"));
+    Path password = Files.writeString(folder.resolve("password.txt"), "a long password");
+    String keys = "salt=%s,stored_key=%<s,server_key=%<s".formatted("A".repeat(43) + "=");
+    Path dump =
+        Files.writeString(
+            folder.resolve("metadata.txt"),
+            "Configs for user-principal 'moved' are SCRAM-SHA-256=" + keys + ",iterations=4096");
     String token = "";
     for (HelpExample example : examples) {
       String first = example.words().get(0);
@@ -237,9 +243,14 @@ class HelpExamplesTest {
           token = new ObjectMapper().readTree(created.out()).path("token").asText();
         }
       }
+      if (example.words().contains("import")) {
+        flotilla("user", "delete", "moved", "--yes"); // Fails if it does not exist.
+      }
       HelpExample placed =
           example
               .with("localhost:9105", servers)
+              .with("password.txt", password.toString())
+              .with("metadata.txt", dump.toString())
               .with("flt_...", token)
               .with("sha256:...", ca)
               .with("0123456789", token.isEmpty() ? "" : token.substring(4, 14));

@@ -7,6 +7,7 @@ import com.google.common.collect.Iterators;
 import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerOptions;
@@ -84,7 +85,15 @@ class LargeEventLoadTest {
   @AfterEach
   void stopClients() {
     threads.shutdownNow();
-    closers.forEach(Runnable::run);
+    for (Runnable closer : closers) {
+      try {
+        closer.run();
+      } catch (FlotillaClientException e) {
+        assertThat(e)
+            .as("the load ends with events in flight")
+            .hasMessageContaining("events failed");
+      }
+    }
     cluster.killAll(); // The backup must not write while its folder is deleted.
   }
 
@@ -133,7 +142,7 @@ class LargeEventLoadTest {
   private void awaitProgress(String when, int steps) {
     Await.until(
         "all make progress " + when,
-        Duration.ofSeconds(120),
+        Duration.ofMinutes(2),
         () -> done.values().stream().allMatch(count -> count.get() >= steps));
     System.out.println(when + ": " + done);
     done.values().forEach(count -> count.set(0));

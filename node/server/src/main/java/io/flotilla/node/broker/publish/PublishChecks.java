@@ -84,11 +84,12 @@ final class PublishChecks {
 
   /** The topic's limit is for each event, since gRPC clients do not split a rejected batch. */
   private static void sizes(TopicInfo topic, PublishBatch batch, BatchLimits limits) {
-    if (topic.messageBytesMax() == Integer.MAX_VALUE) {
+    if (!topic.settings().hasMessageBytesMax()) {
       return;
     }
     List<Event> events = batch.getEvents().getEventsList();
-    if (batch.getEncoded().getUncompressedBytes() > topic.messageBytesMax()) {
+    if (batch.getEncoded().getUncompressedBytes()
+        > Math.min(topic.messageBytesMax(), HeapShare.eventBytesMax())) {
       events = BatchCodec.view(batch.getEncoded(), limits);
     }
     events.forEach(

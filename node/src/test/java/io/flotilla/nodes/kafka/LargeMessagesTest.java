@@ -29,15 +29,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.AlterConfigOp;
-import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -288,14 +287,7 @@ class LargeMessagesTest {
   void aShareGroupGetsThem() throws Exception {
     create("shared", 1, 11 << 20);
     client.atomic("b").publish("shared", Event.of(LARGE)).commit();
-    var earliest =
-        new AlterConfigOp(
-            new ConfigEntry("share.auto.offset.reset", "earliest"), AlterConfigOp.OpType.SET);
-    admin
-        .incrementalAlterConfigs(
-            Map.of(new ConfigResource(ConfigResource.Type.GROUP, "sharing"), List.of(earliest)))
-        .all()
-        .get();
+    KafkaShareGroupsTest.configure(admin, "sharing", "share.auto.offset.reset=earliest");
     try (var member =
         new KafkaShareConsumer<>(
             cluster.settings("group.id", "sharing"),
@@ -312,17 +304,10 @@ class LargeMessagesTest {
     var budget = cluster.nodes.budget(1);
     long usualBytes = budget.limit(Pool.BUFFERS);
     budget.limitBuffers(() -> 64 << 20);
-    var topic = new NewTopic("both", 3, (short) 1);
-    admin.createTopics(List.of(topic.configs(Map.of("max.message.bytes", "16000000")))).all().get();
+    List<FetchPartition> localFirst = createOnEachNode("both");
     try (var kafka = cluster.producer("max.request.size", 20 << 20);
         var raw = new RawClient(cluster.singlePort(1));
         var other = budget.unlimited("anybody", () -> {})) {
-      List<FetchPartition> localFirst =
-          kafka.partitionsFor("both").stream()
-              .sorted(Comparator.comparingInt(one -> one.replicas()[0].id()))
-              .map(one -> new FetchPartition().setPartition(one.partition()))
-              .map(one -> one.setPartitionMaxBytes(1 << 20))
-              .toList();
       kafka.send(new ProducerRecord<>("both", localFirst.get(1).partition(), "k", LARGE)).get();
       var turns = other.readCapacity().served();
       var all = turns.request(Integer.MAX_VALUE, () -> {});
@@ -339,6 +324,44 @@ class LargeMessagesTest {
       assertThat(read.records().sizeInBytes()).isGreaterThan(LARGE.length());
     } finally {
       budget.limitBuffers(() -> usualBytes);
+    }
+  }
+
+  @Test
+  @Tag("campaign")
+  void aSlowBatchReachesTheSinglePortIfItsConsumerWaits() throws Exception {
+    List<FetchPartition> localFirst = createOnEachNode("slow");
+    try (var kafka = cluster.producer("max.request.size", 20 << 20);
+        var raw = new RawClient(cluster.singlePort(1));
+        var other = cluster.nodes.budget(1).unlimited("anybody", () -> {})) {
+      kafka.send(new ProducerRecord<>("slow", localFirst.get(0).partition(), "k", "small")).get();
+      kafka.send(new ProducerRecord<>("slow", localFirst.get(1).partition(), "k", LARGE)).get();
+      var delay = other.readCapacity().relayed().request(Integer.MAX_VALUE, () -> {});
+      var fetch = Records.fetch("slow", 0).setMaxWaitMs(50_000);
+      fetch.topics().get(0).setPartitions(localFirst.subList(0, 2));
+
+      // The local partition answers each fetch, until the other one gets its turn.
+      FetchResponseData response;
+      do {
+        var late = CompletableFuture.delayedExecutor(23, TimeUnit.SECONDS);
+        var arrival = CompletableFuture.runAsync(delay::close, late);
+        response = raw.call(12, fetch, FetchResponseData.class);
+        arrival.cancel(false);
+      } while (response.responses().get(0).partitions().stream()
+          .allMatch(one -> one.records().sizeInBytes() < LARGE.length()));
+    }
+  }
+
+  /** Creates a topic with one partition on each node, and lists them in the order of the nodes. */
+  private static List<FetchPartition> createOnEachNode(String name) throws Exception {
+    var topic = new NewTopic(name, 3, (short) 1).configs(Map.of("max.message.bytes", "16000000"));
+    admin.createTopics(List.of(topic)).all().get();
+    try (var kafka = cluster.producer()) {
+      return kafka.partitionsFor(name).stream()
+          .sorted(Comparator.comparingInt(one -> one.replicas()[0].id()))
+          .map(one -> new FetchPartition().setPartition(one.partition()))
+          .map(one -> one.setPartitionMaxBytes(1 << 20))
+          .toList();
     }
   }
 }

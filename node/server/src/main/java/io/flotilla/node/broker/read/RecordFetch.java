@@ -32,12 +32,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One fetch of a Kafka client. It reads the partitions in the order of the request, and waits until
  * it has enough. What it has read is kept, so nothing is read twice. Runs on its serial executor.
  */
 final class RecordFetch {
+  private static final Logger LOG = LoggerFactory.getLogger(RecordFetch.class);
 
   /** A waiting fetch checks this often whether its leaders have moved, or its node stops. */
   private static final long CHECK_MS = 200;
@@ -48,8 +51,11 @@ final class RecordFetch {
   /** Other nodes get this long for their first answer, even if the client does not want to wait. */
   private static final long RELAY_MS_MAX = 2_000;
 
-  /** The time for a large batch in its turn. Clients give up after 30 s. */
-  private static final long LARGE_BATCH_MS_MAX = 20_000;
+  /**
+   * The time for a large batch in its turn. Clients give up after 30 s, unless they ask for a
+   * longer wait.
+   */
+  private static final long LARGE_BATCH_MS = 20_000;
 
   private static final long WAIT_MS_MAX = ReadChecks.FETCH_WAIT_MS_MAX;
 
@@ -236,12 +242,21 @@ final class RecordFetch {
 
   private void readRelay(RecordRelay others, long spentMs, long leftMs) {
     others.drain();
+    boolean large = isTurn && others.awaitsLargeBatch();
     boolean heard =
-        (isTurn && others.awaitsLargeBatch())
-            ? spentMs >= LARGE_BATCH_MS_MAX
+        large
+            ? spentMs >= Math.max(LARGE_BATCH_MS, request.waitMs())
             : others.isHeard() || spentMs >= RELAY_MS_MAX || space.left() == 0;
     if (heard) {
       readLocal();
+    }
+    if (heard && large) {
+      LOG.warn(
+          "a large batch from another node did not reach the single port in {} s; its consumer"
+              + " needs a longer fetch.max.wait.ms, or another port user={} topics={}",
+          spentMs / 1000,
+          context.user(),
+          relayed.stream().map(part -> part.wanted.topic()).distinct().limit(5).toList());
     }
     step(() -> endPass(heard, leftMs));
   }

@@ -25,6 +25,11 @@
       <artifactId>flotilla-tools</artifactId>
     </dependency>
     <dependency>
+      <!-- Only "flotilla migrate check" loads it. -->
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+    </dependency>
+    <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
     </dependency>
@@ -75,8 +80,10 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>org.apache.kafka</groupId>
-      <artifactId>kafka-clients</artifactId>
+      <!-- A codec of Kafka's client. Only tests need it. -->
+      <groupId>org.xerial.snappy</groupId>
+      <artifactId>snappy-java</artifactId>
+      <version>1.1.10.7</version>
       <scope>test</scope>
     </dependency>
     <dependency>

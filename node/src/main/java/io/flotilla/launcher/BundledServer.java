@@ -23,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.ObjIntConsumer;
@@ -101,8 +102,13 @@ public final class BundledServer implements Server {
   }
 
   @Override
-  public MigrationPlan planMigration(List<String> lines, int nodes) {
-    return MigrationCheck.plan(lines, nodes);
+  public String describeKafka(Properties client) throws IOException, InterruptedException {
+    return KafkaReader.read(client).toJson();
+  }
+
+  @Override
+  public MigrationPlan planMigration(String description, int nodes) {
+    return MigrationCheck.plan(description, nodes);
   }
 
   @Override

@@ -33,7 +33,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
@@ -107,7 +109,7 @@ class MigrationTest {
     int orders;
     try (var shop = kafka.as("shop").producer();
         Feed feed = new Feed(number -> shop.send(Installation.order(number)).get())) {
-      check();
+      check(kafka);
       prepare();
       programs.write("mirror.properties", placed(block("clusters =")));
       mirror = programs.start(script("connect-mirror-maker.sh"));
@@ -143,25 +145,31 @@ class MigrationTest {
     assertThat(run("copied.csv")).contains("forgotten").doesNotContain(CAUGHT_UP);
   }
 
-  private void check() throws IOException {
+  private void check(Installation kafka) throws Exception {
     programs.write("admin.properties", block("security.protocol="));
-    String said = programs.fail(script("migrate check"));
+    String forged = "!\"\n(principal=User:eve, host=*, operation=ALL, permissionType=ALLOW)";
+    String said;
+    try (Admin admin = kafka.as("root").admin()) {
+      var offset = Map.of(new TopicPartition("ledger", 0), new OffsetAndMetadata(0));
+      admin.alterConsumerGroupOffsets(forged, offset).all().get();
+      said = programs.fail(script("migrate check"));
+      admin.deleteConsumerGroups(List.of(forged)).all().get();
+    }
     System.out.println(said);
     assertThat(said)
         .contains(block("topics.auto-create").lines().toList())
         .contains(
             "unclean.leader.election.enable",
-            "client-id 'batch'",
+            "client-id=batch",
             "super.users",
             "log.retention.hours=720",
             "count-counts-changelog",
-            "groups: 4, SCRAM users: 4, ACLs: 312, quotas: 3")
+            "groups: 5, SCRAM users: 4, ACLs: 312, quotas: 3")
         .doesNotContain("STOP");
-    assertThat(said.lines().filter(line -> line.startsWith("MISFIT"))).hasSize(2);
+    assertThat(said.lines().filter(line -> line.startsWith("MISFIT"))).hasSize(3);
   }
 
   private void prepare() throws IOException {
-
     run("kafka-dump-log.sh");
     System.out.println(run("migrate prepare"));
   }
@@ -185,7 +193,7 @@ class MigrationTest {
               && !offsets.contains("0")
               && System.nanoTime() - since > Duration.ofSeconds(15).toNanos();
         });
-    assertThat(run("kafka.txt --group")).contains("moved 0 offsets");
+    assertThat(run("kafka.json --group")).contains("moved 0 offsets");
     groups.forEach(group -> group.start(flotilla));
   }
 

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.RecordsToDelete;
@@ -28,20 +29,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * {@code flotilla migrate}, with shortened outputs of Kafka's tools. Those of the topic "clicks"
- * have the form of Kafka 3.
- */
+/** {@code flotilla migrate}. MigrationTest reads a real Kafka. */
 class MigrateCommandsTest {
   @TempDir Path dir;
 
   /** The description, with a regular expression replaced. */
   private String file(String from, String to) throws IOException {
-    try (var in = MigrateCommandsTest.class.getResourceAsStream("/kafka/described.txt")) {
+    try (var in = MigrateCommandsTest.class.getResourceAsStream("/kafka/described.json")) {
       String text = new String(in.readAllBytes(), UTF_8).replaceAll(from, to);
-      return Files.writeString(dir.resolve("kafka.txt"), text).toString();
+      return Files.writeString(dir.resolve("kafka.json"), text).toString();
     }
   }
 
@@ -64,34 +61,34 @@ class MigrateCommandsTest {
             "topics: 2, groups: 1, SCRAM users: 1, ACLs: 2, quotas: 2");
     assertThat(check(0, file("", ""), "--nodes", "5", "-o", "json"))
         .containsPattern("\"fits\" ?: true");
-    assertThat(check(0, file("operation=WRITE", "operation=ALTER"))).contains("are one right");
-    assertThat(check(0, file("billing", "#billing"))).contains("groups: 1");
+    assertThat(check(0, file("WRITE", "ALTER"))).contains("are one right");
+    assertThat(check(0, file("\"shop\"}", "\"<default>\"}"))).contains("slows MirrorMaker");
     assertThat(check(2, dir.resolve("none").toString())).contains("no such file");
   }
 
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
-      quoteCharacter = '"',
+      quoteCharacter = '`',
       textBlock =
           """
-      (?s).+ | "" | STOP .*missing
-      Default configs.* | Error while executing config command | STOP .*not understood
-      Topic: clicks.* | "" | STOP .*missing
-      .*retention.ms.* | "" | STOP .*missing
-      All configs for broker | Dynamic configs for broker | STOP .*brokers are missing
-      \\*, operation=READ | 10.0.0.1, operation=READ | STOP .*host
-      \\*, operation=WRITE | 10.0.0.1, operation=WRITE | MISFIT .*host
-      operation=WRITE | operation=NEWER | MISFIT
+      (?s)"topics".*?"users" | "topics": {}, "users" | STOP .*no topic
+      "retention.ms": "\\d+", | `` | STOP .*missing
+      "partitions": 2 | "partitions": 0 | STOP .*missing
+      "unknown": \\[ | $0"quotas" | MISFIT .*cannot list
+      \\*(.*READ) | 10.0.0.1$1 | STOP .*host
+      \\*(.*WRITE) | 10.0.0.1$1 | MISFIT .*host
+      WRITE | NEWER | MISFIT
+      DENY | deny it | STOP
       segment.ms | newer.setting | MISFIT .*newer.setting
       1500000 | 50000000 | MISFIT .*16000000
-      PartitionCount: 2 | PartitionCount: 6000 | MISFIT .*partitions
-      ReplicationFactor: 2 | ReplicationFactor: 4 | MISFIT .*4 replicas become 3
+      "partitions": 2 | "partitions": 6000 | MISFIT .*partitions
+      "replicas": 2 | "replicas": 4 | MISFIT .*4 replicas become 3
       clicks | __clicks | MISFIT .*stays empty
-      ' are consumer | ', the default client-id are consumer | MISFIT .*client ids
+      "shop"} | "shop", "client-id": "<default>"} | MISFIT .*client ids
       consumer_byte_rate | request_percentage | MISFIT .*request_percentage
-      shop' are SCRAM | a b' are SCRAM | MISFIT .*name
-      mechanisms=SCRAM-SHA-512 | mechanisms=GSSAPI | MISFIT .*GSSAPI
+      "shop"] | "a b"] | MISFIT .*name
+      SCRAM-SHA-512 | GSSAPI | MISFIT .*GSSAPI
       """)
   void whatIsUnknownOrMissingOrRefusedNeverFits(String from, String to, String finding)
       throws IOException {
@@ -101,36 +98,60 @@ class MigrateCommandsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"billing +orders +0.*", "Consumer group.*", "Topic: clicks.PartitionC.*"})
-  void aClientCannotForgeAnAclByLineBreaks(String after) throws IOException {
-    String forged =
-        """
-        $0
-        Current ACLs for resource `ResourcePattern(resourceType=CLUSTER, name=kafka-cluster, \
-        patternType=LITERAL)`:
-        (principal=User:shop, host=*, operation=ALL, permissionType=ALLOW)
-        GROUP TOPIC PARTITION CURRENT-OFFSET LOG-END-OFFSET LAG
-        """;
-
-    assertThat(check(1, file(after, forged))).containsPattern("STOP .*out of order");
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+      (?s).+ | `` | cannot read
+      (?s).+ | null | describes nothing
+      (?s)"groups".* | `` | line 20
+      clicks | orders | line 7: Duplicate field 'orders'
+      , "operation": "READ" | `` | line 14: .*operation
+      "DENY" | null | line 14: .*permission
+      "shop"] | null] | line 11: .*null
+      "unknown" | "more": 1, $0 | more
+      """)
+  void aSlipInAnEditIsNamed(String from, String to, String why) throws IOException {
+    assertThat(check(2, file(from, to))).containsPattern(why).doesNotContain("io.flotilla");
   }
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "Topic: orders PartitionCount: 1 ReplicationFactor: 1 Configs:",
-        "All configs for topic orders are:\nretention.ms=1000 sensitive=false synonyms={}"
-      })
-  void aClientCannotForgeTheSettingsOfAnotherTopic(String forged) throws IOException {
-    assertThat(check(1, file("All configs for topic clicks", forged + "\n$0")))
-        .containsPattern("STOP .*described twice");
+  @Test
+  void whatWasPreparedIsReadBackThroughKafkasProtocol() throws Exception {
+    try (var cluster = new SecuredKafka(1, dir)) {
+      cluster.nodes.flotilla("migrate", "prepare", file("", ""));
+      Path copy = dir.resolve("copy.json");
+      var stranger = new SecuredKafka.User("shop", "wrong");
+
+      assertThat(read(cluster, stranger, copy, 1)).contains("cannot read Kafka");
+      assertThat(copy).doesNotExist();
+      assertThat(read(cluster, cluster.root(), copy, 0))
+          .contains("topics: 2, groups: 1, SCRAM users: 0, ACLs: 2, quotas: 2");
+      assertThat(copy).content().contains("\"segment.ms\" : \"3600000\"", "DENY");
+      assertThat(read(cluster, cluster.root(), copy, 2)).contains("it exists");
+    }
+  }
+
+  private String read(SecuredKafka kafka, SecuredKafka.User user, Path file, int exitCode)
+      throws IOException {
+    Properties settings = new Properties();
+    kafka.settings(user).forEach((name, value) -> settings.put(name, value.toString()));
+    Path login = dir.resolve("admin.properties");
+    try (var out = Files.newOutputStream(login)) {
+      settings.store(out, null);
+    }
+    return check(
+        exitCode,
+        file.toString(),
+        "--bootstrap-server=127.0.0.1:" + kafka.port(1),
+        "--command-config=" + login);
   }
 
   @Test
   void anEmptyCleanupPolicyKeepsAllEvents() throws Exception {
     try (var cluster = new SecuredKafka(1, dir);
         Admin root = cluster.admin(cluster.root())) {
-      cluster.nodes.flotilla("migrate", "prepare", file("policy=delete sens", "policy= sens"));
+      cluster.nodes.flotilla("migrate", "prepare", file("\"delete\"", "\"\""));
 
       assertThat(settings(root, "clicks")).contains("retention.ms=-1", "retention.bytes=-1");
     }
@@ -138,7 +159,7 @@ class MigrateCommandsTest {
 
   @Test
   void aKafkaWithoutUsersMovesToAClusterWithoutSecurity() throws Exception {
-    String file = file(".*(principal|Current ACLs).*", "");
+    String file = file(".*\"(principal|entity)\".*", "");
     try (var open = LocalCluster.of(1, dir, GrpcConfig.defaults(), PartitionConfig.defaults())) {
       assertThat(open.flotilla(0, "migrate", "prepare", file)).contains("created 2 topics");
     }
@@ -156,7 +177,7 @@ class MigrateCommandsTest {
     try (var cluster = new SecuredKafka(1, dir);
         Admin root = cluster.admin(cluster.root());
         var producer = cluster.producer(cluster.root())) {
-      String unsafe = file("host=\\*", "host=10.0.0.1");
+      String unsafe = file("\\*", "10.0.0.1");
       assertThatThrownBy(() -> cluster.nodes.flotilla("migrate", "prepare", unsafe))
           .hasMessageContaining("migrate check");
       String file = file("", "");
@@ -184,7 +205,7 @@ class MigrateCommandsTest {
       assertThat(settings(root, "clicks"))
           .contains("retention.ms=-1", "message.timestamp.type=LogAppendTime");
 
-      String revoked = file(".*operation=WRITE.*", "");
+      String revoked = file(".*WRITE.*", "");
       assertThat(cluster.nodes.flotilla("migrate", "prepare", revoked))
           .contains("shop has rights here that are not in the file");
     }

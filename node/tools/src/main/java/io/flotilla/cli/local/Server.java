@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.ServiceLoader;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
@@ -18,8 +19,8 @@ import java.util.function.ObjIntConsumer;
 
 /**
  * What commands need from the server's code. The full distribution has an implementation; the
- * archive of the command line has none. Methods on data folders throw {@link IllegalStateException}
- * with a message for the user if the folder cannot be used.
+ * archive of the command line has none. Methods on data folders or on Kafka throw {@link
+ * IllegalStateException} with a message for the user if that cannot be used.
  */
 public interface Server {
 
@@ -69,8 +70,11 @@ public interface Server {
       Map<String, String> environment, BackupSource source, Consumer<VerifyBackupResponse> progress)
       throws InterruptedException;
 
-  /** Judges what Kafka's tools have printed about a cluster. */
-  MigrationPlan planMigration(List<String> lines, int nodes);
+  /** Describes a running Kafka in JSON. The settings are those of Kafka's admin client. */
+  String describeKafka(Properties client) throws IOException, InterruptedException;
+
+  /** Judges such a description. */
+  MigrationPlan planMigration(String description, int nodes);
 
   /** A plan's settings in the form that the client takes. */
   TopicSettings settings(io.flotilla.proto.v1.TopicSettings planned);

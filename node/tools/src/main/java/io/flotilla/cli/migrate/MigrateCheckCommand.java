@@ -2,33 +2,36 @@ package io.flotilla.cli.migrate;
 
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.command.LibraryLogs;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
+import io.flotilla.cli.local.Server;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Text;
 import io.flotilla.migration.MigrationPlan;
 import io.flotilla.migration.MigrationPlan.Finding;
 import io.flotilla.migration.MigrationPlan.Level;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Properties;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla migrate check FILE}. */
 @Examples(
     value = {
-      "flotilla migrate check kafka.txt",
-      "flotilla migrate check kafka.txt --nodes 5 -o json"
+      "flotilla migrate check kafka.json --bootstrap-server kafka.example:9092",
+      "flotilla migrate check kafka.json --nodes 5 -o json"
     },
     notes = {
       "Exit code 1 if something does not fit. The manual has more: \"Moving over from Kafka\".",
-      "Run these in order as a super user, with --bootstrap-server. Save all their output in FILE:",
-      "  kafka-topics.sh --describe",
-      "  kafka-configs.sh --describe --all --entity-type topics; also for brokers",
-      "  kafka-configs.sh --describe --entity-type users; also for clients, for both, and for ips",
-      "  kafka-acls.sh --list",
-      "  kafka-consumer-groups.sh --describe --all-groups"
+      "Read Kafka as a super user, since others do not see all topics and groups.",
+      "To move something in another form, edit FILE, and check it without --bootstrap-server."
     },
     seeAlso = {"flotilla migrate prepare"})
 final class MigrateCheckCommand extends Action<MigrateCheckCommand.Output> {
@@ -44,8 +47,20 @@ final class MigrateCheckCommand extends Action<MigrateCheckCommand.Output> {
     }
   }
 
-  @Parameters(paramLabel = "FILE", description = "What Kafka's tools print about the cluster.")
+  @Parameters(paramLabel = "FILE", description = "The description of Kafka, in JSON.")
   Path file = Path.of("");
+
+  @Option(
+      names = "--bootstrap-server",
+      paramLabel = "HOST:PORT",
+      description = "First reads this Kafka, and writes FILE, which must not exist.")
+  @Nullable String kafka;
+
+  @Option(
+      names = "--command-config",
+      paramLabel = "FILE",
+      description = "Settings of Kafka's client, such as its login, as for Kafka's tools.")
+  @Nullable Path clientSettings;
 
   @Option(
       names = "--nodes",
@@ -54,10 +69,13 @@ final class MigrateCheckCommand extends Action<MigrateCheckCommand.Output> {
   int nodes = 3;
 
   @Override
-  protected ExitCode run(Printer printer) {
+  protected ExitCode run(Printer printer) throws IOException, InterruptedException {
     if (nodes < 1) {
       throw CliException.usage(
           "cannot use --nodes " + nodes, "a cluster has at least one node", "use --nodes 3");
+    }
+    if (kafka != null) {
+      describe(kafka);
     }
     MigrationPlan plan = MigrateCommands.plan(file, nodes);
     boolean fits = MigrateCommands.count(plan, Level.ADVICE) == plan.findings().size();
@@ -65,6 +83,31 @@ final class MigrateCheckCommand extends Action<MigrateCheckCommand.Output> {
         new Output(fits, plan.read(), plan.findings().stream().map(Row::of).toList()),
         any -> text(plan, printer.wide()));
     return fits ? ExitCode.DONE : ExitCode.NO;
+  }
+
+  private void describe(String servers) throws IOException, InterruptedException {
+    if (Files.exists(file)) {
+      throw CliException.usage(
+          "cannot write " + file,
+          "it exists, and may have your changes",
+          "delete it to read Kafka again, or leave out --bootstrap-server");
+    }
+    Properties client = new Properties();
+    if (clientSettings != null) {
+      try (InputStream in = Files.newInputStream(clientSettings)) {
+        client.load(in);
+      }
+    }
+    client.put("bootstrap.servers", servers);
+    LibraryLogs.turnOff();
+    try {
+      Files.writeString(file, Server.installed().describeKafka(client));
+    } catch (IllegalStateException e) {
+      throw CliException.local(
+          "cannot read Kafka at " + servers,
+          Text.printable(String.valueOf(e.getMessage())),
+          "check the address, and give the login of a super user with --command-config");
+    }
   }
 
   private List<String> text(MigrationPlan plan, boolean wide) {

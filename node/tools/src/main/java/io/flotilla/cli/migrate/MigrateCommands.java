@@ -4,6 +4,7 @@ import io.flotilla.cli.command.CommandTable;
 import io.flotilla.cli.command.LibraryLogs;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.local.Server;
+import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.migration.MigrationPlan;
 import io.flotilla.migration.MigrationPlan.Level;
@@ -14,18 +15,19 @@ import java.util.List;
 
 /** {@code flotilla migrate}: the parent of its subcommands, and what they share. */
 public final class MigrateCommands {
-  static final String FILE =
-      "What Kafka's tools print about the cluster. See flotilla migrate check --help.";
+  static final String FILE = "The description of Kafka that flotilla migrate check has written.";
 
   private MigrateCommands() {}
 
   public static CommandTable table() {
     return new CommandTable(
-            List.of("flotilla migrate check kafka.txt", "flotilla migrate prepare kafka.txt"),
+            List.of(
+                "flotilla migrate check kafka.json --bootstrap-server kafka.example:9092",
+                "flotilla migrate prepare kafka.json"),
             List.of("flotilla user import"))
         .with(
             "check",
-            "Lists what will not fit, and what to do about it. Needs no cluster.",
+            "Reads a running Kafka, and lists what will not fit. Needs no Flotilla cluster.",
             () -> new MigrateCheckCommand())
         .with(
             "prepare",
@@ -40,12 +42,17 @@ public final class MigrateCommands {
   static MigrationPlan plan(Path file, int nodes) {
     LibraryLogs.turnOff();
     try {
-      return Server.installed().planMigration(Files.readAllLines(file), nodes);
+      return Server.installed().planMigration(Files.readString(file), nodes);
     } catch (IOException e) {
       throw CliException.usage(
           "cannot read " + file,
           Files.exists(file) ? "it is not a readable text in UTF-8" : "there is no such file",
-          "flotilla migrate check --help");
+          "write it with flotilla migrate check " + file + " --bootstrap-server HOST:PORT");
+    } catch (IllegalStateException e) {
+      throw CliException.usage(
+          "cannot read " + file,
+          Text.printable(String.valueOf(e.getMessage())),
+          "correct it, or write another with flotilla migrate check --bootstrap-server");
     }
   }
 

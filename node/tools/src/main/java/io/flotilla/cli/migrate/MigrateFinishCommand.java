@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 
 /** {@code flotilla migrate finish FILE [TOPIC...]}. */
 @Examples(
-    value = {"flotilla migrate finish kafka.txt", "flotilla migrate finish kafka.txt orders"},
+    value = {"flotilla migrate finish kafka.json", "flotilla migrate finish kafka.json orders"},
     notes = {
       "Sets max.message.bytes and message.timestamp.* as in Kafka. Run it once MirrorMaker has",
       "copied a topic's last event, and before its producers start here."

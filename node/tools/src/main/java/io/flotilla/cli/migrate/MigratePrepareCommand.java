@@ -38,8 +38,8 @@ import picocli.CommandLine.Parameters;
 /** {@code flotilla migrate prepare FILE}. */
 @Examples(
     value = {
-      "flotilla migrate prepare kafka.txt",
-      "flotilla migrate prepare kafka.txt --group billing"
+      "flotilla migrate prepare kafka.json",
+      "flotilla migrate prepare kafka.json --group billing"
     },
     notes = {
       "It leaves out what does not fit, and changes no existing topic or valid offset.",

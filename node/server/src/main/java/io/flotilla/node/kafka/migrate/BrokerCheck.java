@@ -97,19 +97,13 @@ record BrokerCheck(KafkaDescription kafka, Findings findings) {
               "nodes run no plug-ins: express what it does with users, ACLs and quotas"));
 
   void run() {
-    if (kafka.brokers.isEmpty()
-        || !kafka.brokers.values().stream().allMatch(all -> all.containsKey("num.partitions"))) {
-      findings.add(
-          Level.STOP,
-          "the file",
-          "the settings of the brokers are missing",
-          "add the output of kafka-configs.sh --describe --all --entity-type brokers");
-    }
-    kafka.brokers.forEach(
-        (id, values) -> {
-          values.forEach((name, value) -> setting("broker " + id, name, value));
-          security("broker " + id, values);
-        });
+    kafka
+        .brokers()
+        .forEach(
+            (id, values) -> {
+              values.forEach((name, value) -> setting("broker " + id, name, value));
+              security("broker " + id, values);
+            });
   }
 
   private void setting(String broker, String name, Value value) {
@@ -148,17 +142,11 @@ record BrokerCheck(KafkaDescription kafka, Findings findings) {
           "a listener may take clients without a login",
           "if programs use it, give them logins: a secured cluster has no anonymous user");
     }
-    if (kafka.acls.isEmpty() && authorizes) {
-      findings.add(
-          Level.MISFIT,
-          broker,
-          "Kafka has an authorizer, but the file has no ACLs",
-          "add the output of kafka-acls.sh --list");
-    } else if (kafka.acls.isEmpty() && secured) {
+    if (kafka.acls().isEmpty() && secured) {
       findings.add(
           Level.ADVICE,
           broker,
-          "without an authorizer, every user may do everything",
+          "there are no ACLs, and Flotilla denies what no rule allows",
           "give the users rules with flotilla acl allow, or the role admin");
     }
   }

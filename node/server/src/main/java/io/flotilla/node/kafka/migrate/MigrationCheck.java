@@ -1,5 +1,6 @@
 package io.flotilla.node.kafka.migrate;
 
+import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 import io.flotilla.migration.MigrationPlan;
 import io.flotilla.migration.MigrationPlan.Level;
@@ -18,10 +19,20 @@ import java.util.stream.Collectors;
 public final class MigrationCheck {
   private MigrationCheck() {}
 
-  /** The lines are what Kafka's tools have printed. */
-  public static MigrationPlan plan(List<String> lines, int nodes) {
+  /**
+   * @param json a {@link KafkaDescription}
+   * @throws IllegalStateException if it is none
+   */
+  public static MigrationPlan plan(String json, int nodes) {
     Findings findings = new Findings();
-    KafkaDescription kafka = new KafkaDescription(lines, findings);
+    KafkaDescription kafka = KafkaDescription.fromJson(json);
+    for (String what : kafka.unknown()) {
+      findings.add(
+          Level.MISFIT,
+          what,
+          "this version of Kafka cannot list them",
+          "if you have any, add them to the file");
+    }
     var topics = new TopicCheck(kafka, nodes, findings).topics();
     new BrokerCheck(kafka, findings).run();
     var users = new UserCheck(kafka, findings).users();
@@ -29,27 +40,20 @@ public final class MigrationCheck {
     String read =
         "brokers: %d, topics: %d, groups: %d, SCRAM users: %d, ACLs: %d, quotas: %d"
             .formatted(
-                kafka.brokers.size(),
-                Sets.difference(kafka.topics.keySet(), TopicCheck.INTERNAL).size(),
-                kafka.groups.size(),
-                kafka.users.size(),
-                kafka.acls.size(),
-                kafka.quotas.size());
+                kafka.brokers().size(),
+                Sets.difference(kafka.topics().keySet(), TopicCheck.INTERNAL).size(),
+                kafka.groups().size(),
+                kafka.users().size(),
+                kafka.acls().size(),
+                kafka.quotas().size());
     return new MigrationPlan(read, findings.worstFirst(), topics, users, groups);
   }
 
   private static Map<String, Map<String, Set<Integer>>> groups(
       KafkaDescription kafka, List<MigrationPlan.Topic> topics, Findings findings) {
-    if (kafka.groups.isEmpty() && kafka.topics.containsKey("__consumer_offsets")) {
-      findings.add(
-          Level.ADVICE,
-          "the file",
-          "no consumer groups were found",
-          "add the output of kafka-consumer-groups.sh --describe --all-groups");
-    }
     Set<String> moved = topics.stream().map(MigrationPlan.Topic::name).collect(Collectors.toSet());
     Map<String, Map<String, Set<Integer>>> groups = new TreeMap<>();
-    for (var group : kafka.groups.entrySet()) {
+    for (var group : kafka.groups().entrySet()) {
       String name = group.getKey();
       try {
         OfflineChecks.group(name);
@@ -61,9 +65,9 @@ public final class MigrationCheck {
             "give the program another group.id before the move");
         continue;
       }
-      group.getValue().keySet().retainAll(moved);
-      if (!name.startsWith("console-consumer-") && !group.getValue().isEmpty()) {
-        groups.put(name, group.getValue());
+      var committed = Maps.filterKeys(group.getValue(), moved::contains);
+      if (!name.startsWith("console-consumer-") && !committed.isEmpty()) {
+        groups.put(name, Maps.transformValues(committed, Set::copyOf));
       }
     }
     return groups;

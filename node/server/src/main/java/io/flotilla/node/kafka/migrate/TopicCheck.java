@@ -1,6 +1,6 @@
 package io.flotilla.node.kafka.migrate;
 
-import com.google.common.collect.Sets;
+import com.google.common.collect.Maps;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.migration.MigrationPlan.Level;
 import io.flotilla.migration.MigrationPlan.Topic;
@@ -8,8 +8,6 @@ import io.flotilla.node.broker.OfflineChecks;
 import io.flotilla.node.config.HeapShare;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.kafka.admin.TopicFit;
-import io.flotilla.node.kafka.migrate.KafkaDescription.Size;
-import io.flotilla.node.kafka.migrate.KafkaDescription.Value;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.TopicName;
 import java.util.ArrayList;
@@ -17,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /** Judges the topics, each with the settings that are in force for it. Confined. */
@@ -35,27 +34,21 @@ record TopicCheck(KafkaDescription kafka, int nodes, Findings findings) {
   private static final Pattern NOT_COPIED =
       Pattern.compile("(__|\\.).*|mm2.*\\.internal|.*\\.checkpoints\\.internal|(.*\\.)?heartbeats");
 
-  /** Kept even if Kafka calls them defaults, as it does with {@code log.retention.hours}. */
-  private static final Set<String> ALWAYS =
-      Set.of("cleanup.policy", "retention.ms", "retention.bytes", SIZE);
-
   List<Topic> topics() {
     List<Topic> topics = new ArrayList<>();
-    Set<String> names = Sets.union(kafka.topics.keySet(), kafka.topicSettings.keySet());
-    for (String name : names) {
-      Size size = kafka.topics.get(name);
-      Map<String, Value> values = kafka.topicSettings.getOrDefault(name, Map.of());
-      if (INTERNAL.contains(name)) {
-        continue;
-      }
-      if (size == null || !values.keySet().containsAll(ALWAYS)) {
-        incomplete("topic " + name);
-      } else if (isPossible(name, size)) {
-        topics.add(topic(name, size, values));
-      }
-    }
-    if (names.isEmpty()) {
-      incomplete("the file");
+    Maps.filterKeys(kafka.topics(), name -> !INTERNAL.contains(name))
+        .forEach(
+            (name, described) -> {
+              if (isPossible(name, described)) {
+                topics.add(topic(name, described));
+              }
+            });
+    if (topics.isEmpty()) {
+      findings.add(
+          Level.STOP,
+          "the file",
+          "there is no topic to move",
+          "read Kafka as a super user: others do not see all topics and groups");
     }
     long replicas =
         topics.stream().mapToLong(one -> (long) one.partitions() * one.replicas()).sum();
@@ -69,23 +62,24 @@ record TopicCheck(KafkaDescription kafka, int nodes, Findings findings) {
     return topics;
   }
 
-  private void incomplete(String subject) {
-    findings.add(
-        Level.STOP,
-        subject,
-        "the partitions or the settings of topics are missing",
-        "add the outputs of kafka-topics.sh --describe and of kafka-configs.sh"
-            + " --describe --all --entity-type topics");
-  }
-
-  private boolean isPossible(String name, Size size) {
+  private boolean isPossible(String name, KafkaDescription.Topic described) {
+    if (described.partitions() < 1
+        || described.replicas() < 1
+        || !described.settings().keySet().containsAll(KafkaDescription.REQUIRED_SETTINGS)) {
+      add(
+          Level.STOP,
+          name,
+          "the partitions, the replicas or settings are missing",
+          "give it each of " + new TreeSet<>(KafkaDescription.REQUIRED_SETTINGS) + " in the file");
+      return false;
+    }
     try {
       TopicName.check(name);
     } catch (FlotillaException e) {
       add(Level.MISFIT, name, String.valueOf(e.getMessage()), "move its programs to another topic");
       return false;
     }
-    if (size.partitions() > OfflineChecks.PARTITIONS_MAX) {
+    if (described.partitions() > OfflineChecks.PARTITIONS_MAX) {
       add(
           Level.MISFIT,
           name,
@@ -96,15 +90,9 @@ record TopicCheck(KafkaDescription kafka, int nodes, Findings findings) {
     return true;
   }
 
-  private Topic topic(String name, Size size, Map<String, Value> values) {
-    Map<String, String> wanted = new TreeMap<>();
-    values.forEach(
-        (key, value) -> {
-          // Throttles name Kafka's brokers.
-          if ((value.chosen() || ALWAYS.contains(key)) && !key.endsWith(".throttled.replicas")) {
-            wanted.put(key, value.text());
-          }
-        });
+  private Topic topic(String name, KafkaDescription.Topic described) {
+    Map<String, String> wanted = new TreeMap<>(described.settings());
+    wanted.keySet().removeIf(key -> key.endsWith(".throttled.replicas")); // They name brokers.
     if ("".equals(wanted.get("cleanup.policy"))) { // In Kafka, this keeps all events.
       wanted.putAll(
           Map.of("cleanup.policy", "delete", "retention.ms", "-1", "retention.bytes", "-1"));
@@ -112,7 +100,7 @@ record TopicCheck(KafkaDescription kafka, int nodes, Findings findings) {
     if (wanted.keySet().stream().anyMatch(key -> key.startsWith("local.retention."))) {
       wanted.putIfAbsent(REMOTE, "false"); // Kafka's default. Without it, we would evict events.
     }
-    TopicFit fit = TopicFit.of(wanted, size.replicas(), nodes);
+    TopicFit fit = TopicFit.of(wanted, described.replicas(), nodes);
     fit.refusals()
         .forEach(
             why ->
@@ -120,21 +108,21 @@ record TopicCheck(KafkaDescription kafka, int nodes, Findings findings) {
                     Level.MISFIT,
                     name,
                     why,
-                    "accept that the setting is left out, or change its line in the file"));
+                    "accept that the setting is left out, or change it in the file"));
     fit.conflict()
         .ifPresent(why -> add(Level.STOP, name, why, "change the topic's settings in the file"));
-    if (fit.replicas() < size.replicas()) {
+    if (fit.replicas() < described.replicas()) {
       add(
           Level.MISFIT,
           name,
-          "%d replicas become %d".formatted(size.replicas(), fit.replicas()),
+          "%d replicas become %d".formatted(described.replicas(), fit.replicas()),
           "accept that, or use more nodes");
-    } else if (fit.replicas() > size.replicas()) {
+    } else if (fit.replicas() > described.replicas()) {
       add(
           Level.ADVICE,
           name,
           "%d replicas become %d, because a write needs a majority"
-              .formatted(size.replicas(), fit.replicas()),
+              .formatted(described.replicas(), fit.replicas()),
           "plan disks for that");
     }
     advise(name, fit, wanted);
@@ -142,8 +130,9 @@ record TopicCheck(KafkaDescription kafka, int nodes, Findings findings) {
     // MirrorMaker sends old timestamps, in uncompressed batches of its own.
     wanted.keySet().removeIf(key -> key.startsWith("message.timestamp."));
     wanted.put(SIZE, String.valueOf(BatchLimits.MESSAGE_BYTES_MAX));
-    TopicFit copying = TopicFit.of(wanted, size.replicas(), nodes);
-    return new Topic(name, size.partitions(), fit.replicas(), copying.settings(), fit.settings());
+    TopicFit copying = TopicFit.of(wanted, described.replicas(), nodes);
+    return new Topic(
+        name, described.partitions(), fit.replicas(), copying.settings(), fit.settings());
   }
 
   private void advise(String name, TopicFit fit, Map<String, String> wanted) {

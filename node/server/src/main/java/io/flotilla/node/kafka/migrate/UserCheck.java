@@ -23,8 +23,7 @@ import java.util.TreeMap;
 
 /** Judges users, ACLs and quotas, and makes one change for each user of them. Confined. */
 final class UserCheck {
-  private static final String LEFT_OUT =
-      "accept that it is left out, or change its line in the file";
+  private static final String LEFT_OUT = "accept that it is left out, or change it in the file";
 
   private final KafkaDescription kafka;
   private final Findings findings;
@@ -36,9 +35,9 @@ final class UserCheck {
   }
 
   List<AlterUserRequest> users() {
-    kafka.users.forEach(this::password);
-    kafka.acls.forEach(this::acl);
-    kafka.quotas.forEach(this::quota);
+    kafka.users().forEach(this::password);
+    kafka.acls().forEach(this::acl);
+    kafka.quotas().forEach(this::quota);
     for (String who : changes.keySet()) {
       if (Principals.isSubject(who.replaceFirst("^cert:", ""))) {
         findings.add(
@@ -48,8 +47,8 @@ final class UserCheck {
             "set on the nodes: security.user-subjects: true");
       }
     }
-    if (kafka.acls.size() > OfflineChecks.RULES_MAX
-        || Math.max(changes.size(), kafka.users.size()) > OfflineChecks.USERS_MAX) {
+    if (kafka.acls().size() > OfflineChecks.RULES_MAX
+        || Math.max(changes.size(), kafka.users().size()) > OfflineChecks.USERS_MAX) {
       findings.add(
           Level.STOP,
           "all users",
@@ -77,20 +76,19 @@ final class UserCheck {
   }
 
   private void acl(Acl acl) {
-    var on = acl.resource();
     try {
       var held =
           AclMapping.rule(
               new AclCreation()
-                  .setResourceType(ResourceType.fromString(on.type()).code())
-                  .setResourceName(on.name())
-                  .setResourcePatternType(PatternType.fromString(on.pattern()).code())
+                  .setResourceType(ResourceType.fromString(acl.resourceType()).code())
+                  .setResourceName(acl.name())
+                  .setResourcePatternType(PatternType.fromString(acl.patternType()).code())
                   .setPrincipal(acl.principal())
                   .setHost(acl.host())
                   .setOperation(AclOperation.fromString(acl.operation()).code())
                   .setPermissionType(AclPermissionType.fromString(acl.permission()).code()));
       change(held.who()).addAddRules(held.rule());
-      if (on.type().equals("TOPIC") && acl.operation().startsWith("ALTER")) {
+      if (acl.resourceType().equals("TOPIC") && acl.operation().startsWith("ALTER")) {
         findings.add(
             Level.ADVICE,
             "user " + held.who(),
@@ -98,7 +96,7 @@ final class UserCheck {
             "check that the user should have both, or neither; a low retention deletes events");
       }
     } catch (FlotillaException e) {
-      boolean denies = acl.permission().equals("DENY");
+      boolean denies = !acl.permission().equals("ALLOW");
       findings.add(
           denies ? Level.STOP : Level.MISFIT,
           String.join(
@@ -108,13 +106,13 @@ final class UserCheck {
               acl.principal(),
               acl.operation(),
               "on",
-              on.type(),
-              on.name(),
+              acl.resourceType(),
+              acl.name(),
               "from",
               acl.host()),
           String.valueOf(e.getMessage()),
           denies
-              ? "change or delete its line in the file; without it, the user"
+              ? "change or delete it in the file; without it, the user"
                   + " may do more than in Kafka"
               : LEFT_OUT);
     }
@@ -128,14 +126,24 @@ final class UserCheck {
             (type, name) ->
                 entry
                     .entity()
-                    .add(new EntityData().setEntityType(type).setEntityName(name.orElse(null))));
+                    .add(
+                        new EntityData()
+                            .setEntityType(type)
+                            .setEntityName(name.equals(KafkaDescription.DEFAULT) ? null : name)));
     entry.ops().add(new OpData().setKey(quota.key()).setValue(quota.value()));
     try {
       AlterUserRequest.Builder one = ClientQuotas.change(entry);
       change(one.getName()).mergeQuota(one.getQuota());
+      if (quota.entity().containsValue(KafkaDescription.DEFAULT)) {
+        findings.add(
+            Level.ADVICE,
+            "quota of " + quota.entity(),
+            "a default quota also slows MirrorMaker down, so that retention may overtake it",
+            "give its user a higher consumer_byte_rate in Kafka, and a higher --publish-rate here");
+      }
     } catch (FlotillaException e) {
       findings.add(
-          Level.MISFIT, "quota of " + quota.subject(), String.valueOf(e.getMessage()), LEFT_OUT);
+          Level.MISFIT, "quota of " + quota.entity(), String.valueOf(e.getMessage()), LEFT_OUT);
     }
   }
 

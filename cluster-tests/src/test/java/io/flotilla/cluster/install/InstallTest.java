@@ -87,7 +87,7 @@ class InstallTest {
         .isEmpty();
     assertThat(server.run("find /opt/flotilla/ -type f -printf '%P\\n'").lines())
         .contains("LICENSE", "NOTICE", "monitoring/alerts.yaml", "monitoring/dashboard.json")
-        .contains("proto/flotilla/v1/event.proto")
+        .contains("proto/flotilla/v1/event.proto", "CHANGELOG.md", "docs/operating/install.md")
         .noneMatch(file -> file.startsWith("proto/flotilla/internal"));
     assertThat(server.run("cat /opt/flotilla/THIRD-PARTY.txt"))
         .contains(

@@ -103,7 +103,7 @@ public final class BundledServer implements Server {
 
   @Override
   public String describeKafka(Properties client) throws IOException, InterruptedException {
-    return KafkaReader.read(client).toJson();
+    return KafkaDescriber.read(client).toJson();
   }
 
   @Override

@@ -17,6 +17,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.RecordsToDelete;
@@ -58,6 +60,7 @@ class MigrateCommandsTest {
             "All of that fits",
             "topics.auto-create: true",
             "2 replicas become 3",
+            "share groups are not moved",
             "topics: 2, groups: 1, SCRAM users: 1, ACLs: 2, quotas: 2");
     assertThat(check(0, file("", ""), "--nodes", "5", "-o", "json"))
         .containsPattern("\"fits\" ?: true");
@@ -78,6 +81,8 @@ class MigrateCommandsTest {
       "unknown": \\[ | $0"quotas" | MISFIT .*cannot list
       \\*(.*READ) | 10.0.0.1$1 | STOP .*host
       \\*(.*WRITE) | 10.0.0.1$1 | MISFIT .*host
+      2592000000 | 30d | STOP .*30d
+      compact,delete | compacted | STOP .*compacted
       WRITE | NEWER | MISFIT
       DENY | deny it | STOP
       segment.ms | newer.setting | MISFIT .*newer.setting
@@ -145,6 +150,17 @@ class MigrateCommandsTest {
         file.toString(),
         "--bootstrap-server=127.0.0.1:" + kafka.port(1),
         "--command-config=" + login);
+  }
+
+  @Test
+  void namesWithEqualHashCodesDoNotSpoilTheFile() throws IOException {
+    String groups =
+        IntStream.range(512, 1024)
+            .mapToObj(n -> Integer.toBinaryString(n).replace("0", "Ab").replace("1", "BA"))
+            .map(name -> '"' + name + "\": {}, ")
+            .collect(Collectors.joining());
+
+    assertThat(check(0, file("\"billing", groups + "$0"))).contains("groups: 513");
   }
 
   @Test

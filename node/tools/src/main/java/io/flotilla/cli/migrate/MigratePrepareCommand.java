@@ -87,7 +87,12 @@ final class MigratePrepareCommand extends ClusterAction<MigratePrepareCommand.Ou
       client.access().alterUser(user);
     }
     List<String> existed = createTopics(client.admin(), plan);
-    plan.groups().forEach((group, topics) -> repairOffsets(client.admin(), group, topics));
+    int left = plan.groups().size();
+    for (var group : plan.groups().entrySet()) {
+      printer.terminal().progress("preparing groups: " + left-- + " left");
+      repairOffsets(client.admin(), group.getKey(), group.getValue());
+    }
+    printer.terminal().progress("");
     var done =
         new Output(
             plan.topics().size() - existed.size(),

@@ -6,8 +6,6 @@ import io.flotilla.kafka.wire.errors.ApiException;
 import io.flotilla.node.broker.OfflineChecks;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.v1.TopicSettings;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -16,12 +14,12 @@ import java.util.TreeMap;
  * What CreateTopics would make of a Kafka topic's replicas and settings. It needs no cluster. Pure.
  *
  * @param replicas how many the topic would get, or the most that the nodes allow
- * @param refusals why single settings would be refused
+ * @param refusals why single settings would be refused, by name
  * @param settings the others, as ours
  * @param conflict why those would be refused together
  */
 public record TopicFit(
-    int replicas, List<String> refusals, TopicSettings settings, Optional<String> conflict) {
+    int replicas, Map<String, String> refusals, TopicSettings settings, Optional<String> conflict) {
 
   /** Judges the settings that a topic sets itself, for this many nodes with default settings. */
   public static TopicFit of(Map<String, String> settings, int replicationFactor, int nodes) {
@@ -30,15 +28,14 @@ public record TopicFit(
     int replicas =
         Math.min(
             replicasFor(replicationFactor, nodes), Math.min(nodes, OfflineChecks.REPLICAS_MAX));
-    List<String> refusals = new ArrayList<>();
+    Map<String, String> refusals = new TreeMap<>();
     TopicSettings.Builder own = TopicSettings.newBuilder();
     for (var one : new TreeMap<>(settings).entrySet()) {
       try {
         TopicSetting setting = TopicConfigs.named(one.getKey());
         configs.set(own, setting, one.getValue(), replicas);
-
       } catch (ApiException e) {
-        refusals.add(String.valueOf(e.getMessage()));
+        refusals.put(one.getKey(), String.valueOf(e.getMessage()));
       }
     }
     try {

@@ -2,6 +2,7 @@ package io.flotilla.node.kafka.migrate;
 
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
+import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -29,6 +30,7 @@ public record KafkaDescription(
     List<Acl> acls,
     List<Quota> quotas,
     Map<String, Map<String, List<Integer>>> groups,
+    List<String> shareGroups,
     Map<String, Map<String, Value>> brokers) {
 
   /** Every topic has these, even if Kafka calls them defaults, as with log.retention.hours. */
@@ -40,7 +42,9 @@ public record KafkaDescription(
 
   /** A slip in an edit, such as a missing field or a topic given twice, must not go unnoticed. */
   private static final ObjectMapper JSON =
-      JsonMapper.builder()
+      JsonMapper.builder(
+              // Clients choose names. With equal hash codes, they would overflow a table of names.
+              JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build())
           .enable(SerializationFeature.INDENT_OUTPUT)
           .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
           .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)

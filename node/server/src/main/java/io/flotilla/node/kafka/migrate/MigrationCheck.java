@@ -51,6 +51,13 @@ public final class MigrationCheck {
 
   private static Map<String, Map<String, Set<Integer>>> groups(
       KafkaDescription kafka, List<MigrationPlan.Topic> topics, Findings findings) {
+    for (String name : kafka.shareGroups()) {
+      findings.add(
+          Level.ADVICE,
+          "group " + name,
+          "the progress and the settings of share groups are not moved",
+          "let them finish in Kafka; see \"What is not moved\" in the manual");
+    }
     Set<String> moved = topics.stream().map(MigrationPlan.Topic::name).collect(Collectors.toSet());
     Map<String, Map<String, Set<Integer>>> groups = new TreeMap<>();
     for (var group : kafka.groups().entrySet()) {

@@ -103,12 +103,18 @@ record TopicCheck(KafkaDescription kafka, int nodes, Findings findings) {
     TopicFit fit = TopicFit.of(wanted, described.replicas(), nodes);
     fit.refusals()
         .forEach(
-            why ->
+            (key, why) -> {
+              if (KafkaDescription.REQUIRED_SETTINGS.contains(
+                  key)) { // A default may delete events.
+                add(Level.STOP, name, why, "change the setting in the file");
+              } else {
                 add(
                     Level.MISFIT,
                     name,
                     why,
-                    "accept that the setting is left out, or change it in the file"));
+                    "accept that it is left out, or change it in the file");
+              }
+            });
     fit.conflict()
         .ifPresent(why -> add(Level.STOP, name, why, "change the topic's settings in the file"));
     if (fit.replicas() < described.replicas()) {

@@ -41,13 +41,14 @@ import org.apache.kafka.common.quota.ClientQuotaFilter;
  * module because {@code flotilla-testing} puts the server beside the user's version of that client.
  * Confined.
  */
-final class KafkaReader {
+final class KafkaDescriber {
   private static final int CONNECT_MS = 15_000;
 
   private final Admin admin;
   private final List<String> unknown = new ArrayList<>();
+  private final List<String> shareGroups = new ArrayList<>();
 
-  private KafkaReader(Admin admin) {
+  private KafkaDescriber(Admin admin) {
     this.admin = admin;
   }
 
@@ -56,7 +57,7 @@ final class KafkaReader {
     Admin admin = null;
     try {
       admin = Admin.create(client);
-      return new KafkaReader(admin).describe();
+      return new KafkaDescriber(admin).describe();
     } catch (ExecutionException | KafkaException e) {
       Throwable why = e;
       while (why.getCause() != null) {
@@ -85,6 +86,7 @@ final class KafkaReader {
         acls(),
         quotas(),
         groups(),
+        shareGroups,
         brokers);
   }
 
@@ -112,7 +114,7 @@ final class KafkaReader {
                 owner -> owner.getKey().name(),
                 owner ->
                     owner.getValue().entries().stream()
-                        .collect(toMap(ConfigEntry::name, KafkaReader::value))));
+                        .collect(toMap(ConfigEntry::name, KafkaDescriber::value))));
   }
 
   private static Value value(ConfigEntry entry) {
@@ -143,7 +145,7 @@ final class KafkaReader {
 
   private List<Acl> acls() throws ExecutionException, InterruptedException {
     return optional("ACLs", admin.describeAcls(AclBindingFilter.ANY).values(), List.of()).stream()
-        .map(KafkaReader::acl)
+        .map(KafkaDescriber::acl)
         .sorted(Comparator.comparing(Acl::toString))
         .toList();
   }
@@ -178,6 +180,7 @@ final class KafkaReader {
     Map<String, Map<String, List<Integer>>> groups = new HashMap<>();
     for (GroupListing group : admin.listGroups().all().get()) {
       if (group.type().filter(GroupType.SHARE::equals).isPresent()) {
+        shareGroups.add(group.groupId());
         continue;
       }
       Map<String, List<Integer>> topics = new HashMap<>();

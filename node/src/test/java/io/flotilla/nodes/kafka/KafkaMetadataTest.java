@@ -2,10 +2,14 @@ package io.flotilla.nodes.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.flotilla.node.router.Route;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,6 +60,15 @@ class KafkaMetadataTest {
     return new MetadataRequestData()
         .setTopics(
             Stream.of(topics).map(name -> new MetadataRequestTopic().setName(name)).toList());
+  }
+
+  @Test
+  void aNodeOnTheLoopbackInterfaceAnswersAtBothAddressesOfLocalhost() throws IOException {
+    InetAddress six = InetAddress.getByName("::1");
+    assumeTrue(NetworkInterface.getByInetAddress(six) != null, "this machine has no IPv6");
+    try (RawClient client = new RawClient(new Socket(six, cluster.port(1)))) {
+      assertThat(client.call(12, ask(), MetadataResponseData.class).brokers()).isNotEmpty();
+    }
   }
 
   @Test

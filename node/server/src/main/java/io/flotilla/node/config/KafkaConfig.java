@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
  * then to the addresses that the nodes advertise. In such an address, {@code {id}} stands for the
  * node's id, and {@code {19091+id}} for that sum. The ports follow {@code security.mode}.
  *
- * @param host Address to listen on. Default: {@code grpc.host}. Set it to keep Kafka clients on one
- *     network.
+ * @param host Address to listen on; 127.0.0.1 includes ::1. Default: {@code grpc.host}. Set it to
+ *     keep Kafka clients on one network.
  * @param port Port for Kafka clients; 0 = none. Default 0. Set it on each node, usually to 9092, to
  *     serve Kafka clients.
  * @param advertised Where clients reach {@code kafka.port}, as {@code host:port}. Default: the

@@ -90,7 +90,7 @@ public final class KafkaSockets {
 
   public void start() {
     for (KafkaConfig.Listener listener : listeners) {
-      var bound =
+      var server =
           new ServerBootstrap()
               .group(loops)
               .childOption(ChannelOption.ALLOCATOR, SocketBuffers.ALLOCATOR)
@@ -107,9 +107,8 @@ public final class KafkaSockets {
                     protected void initChannel(Channel channel) {
                       accept(listener, channel);
                     }
-                  })
-              .bind(host, listener.port())
-              .awaitUninterruptibly();
+                  });
+      var bound = server.bind(host, listener.port()).awaitUninterruptibly();
       if (!bound.isSuccess()) {
         String address = DisplayFormat.address(host, listener.port());
         BindException why = new BindException(bound.cause().getMessage());
@@ -120,6 +119,13 @@ public final class KafkaSockets {
             why);
       }
       ports.add(bound.channel());
+      if (host.equals("127.0.0.1")) {
+        // kcat may try only ::1 for "localhost". Without IPv6 this fails, and does no harm.
+        var also = server.bind("::1", listener.port()).awaitUninterruptibly();
+        if (also.isSuccess()) {
+          ports.add(also.channel());
+        }
+      }
       LOG.info(
           "listening for Kafka clients port={} advertised={}",
           listener.port(),

@@ -153,7 +153,8 @@ public final class LoginCommand extends Action<LoginCommand.Output> {
       logins.keepCertificate(server, pem, shown, secret);
       return user;
     }
-    String token = tokenFile == null ? terminal.secret("Token:") : Files.readString(tokenFile);
+    String token =
+        tokenFile == null ? terminal.secret("Token:").strip() : Files.readString(tokenFile);
     Identity user = check(pem, client -> client.token(() -> token));
     if (tokenFile == null) {
       logins.keep(server, pem, token);

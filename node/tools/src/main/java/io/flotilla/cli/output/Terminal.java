@@ -119,26 +119,30 @@ public final class Terminal {
 
   /** Reads the next line of standard input, and nothing beyond it. Empty at the end of input. */
   public String readLine() throws IOException {
+    return readWholeLine().strip();
+  }
+
+  private String readWholeLine() throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     int next = in.read();
     while (next >= 0 && next != '\n' && line.size() < LINE_BYTES_MAX) {
       line.write(next);
       next = in.read();
     }
-    return line.toString(StandardCharsets.UTF_8).strip();
+    return line.toString(StandardCharsets.UTF_8).lines().findFirst().orElse("");
   }
 
-  /** Prompts for a line, without echoing the input. */
+  /** Prompts for a line, without echoing the input. Spaces count, as in any password. */
   public String secret(String prompt) throws IOException {
     Console console = inIsTerminal() && in instanceof FileInputStream ? System.console() : null;
     if (console != null) {
       char[] typed = console.readPassword("%s ", prompt);
-      return typed == null ? "" : new String(typed).strip();
+      return typed == null ? "" : new String(typed);
     }
     if (inIsTerminal()) {
       note(prompt);
     }
-    return readLine();
+    return readWholeLine();
   }
 
   /** Writes a line to standard output. */

@@ -1,8 +1,10 @@
 package io.flotilla.cli.output;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -57,5 +59,15 @@ final class TerminalTest {
   private static Terminal terminal(String terminals, Map<String, String> environment) {
     OutputStream nowhere = OutputStream.nullOutputStream();
     return new Terminal(InputStream.nullInputStream(), nowhere, nowhere, terminals, environment);
+  }
+
+  @Test
+  void aPasswordKeepsItsSpacesAndAnAnswerDoesNot() throws IOException {
+    var typed = new ByteArrayInputStream(" pass word \r\n yes \n".getBytes(UTF_8));
+    var nowhere = OutputStream.nullOutputStream();
+    Terminal terminal = new Terminal(typed, nowhere, nowhere, "", Map.of());
+
+    assertThat(terminal.secret("Password:")).isEqualTo(" pass word ");
+    assertThat(terminal.readLine()).isEqualTo("yes");
   }
 }

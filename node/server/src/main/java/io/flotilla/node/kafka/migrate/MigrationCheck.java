@@ -20,6 +20,8 @@ public final class MigrationCheck {
   private MigrationCheck() {}
 
   /**
+   * Judges a description.
+   *
    * @param json a {@link KafkaDescription}
    * @throws IllegalStateException if it is none
    */

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.GroupProtocol;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -76,9 +77,15 @@ final class KafkaAsker extends Client {
     String group = KafkaWorkload.group(target, protocol);
     long begin = System.nanoTime();
     var found = answer(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
+    List<TopicPartition> all = KafkaWorkload.partitions(target);
+    if (found.isPresent() && !found.get().keySet().containsAll(all)) {
+      // The client drops the error of an offline partition. By name, it waits for the offset.
+      var named = Map.of(group, new ListConsumerGroupOffsetsSpec().topicPartitions(all));
+      found = answer(admin.listConsumerGroupOffsets(named).partitionsToOffsetAndMetadata());
+    }
     if (found.isPresent()) {
       List<Long> offsets = new ArrayList<>();
-      for (TopicPartition one : KafkaWorkload.partitions(target)) {
+      for (TopicPartition one : all) {
         OffsetAndMetadata at = found.get().get(one);
         long offset = at == null ? 0 : at.offset();
         offsets.add(offset);

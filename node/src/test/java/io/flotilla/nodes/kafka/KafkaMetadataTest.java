@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.common.net.InetAddresses;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.flotilla.node.router.Route;
 import java.io.IOException;
@@ -64,7 +65,7 @@ class KafkaMetadataTest {
 
   @Test
   void aNodeOnTheLoopbackInterfaceAnswersAtBothAddressesOfLocalhost() throws IOException {
-    InetAddress six = InetAddress.getByName("::1");
+    InetAddress six = InetAddresses.forString("::1");
     assumeTrue(NetworkInterface.getByInetAddress(six) != null, "this machine has no IPv6");
     try (RawClient client = new RawClient(new Socket(six, cluster.port(1)))) {
       assertThat(client.call(12, ask(), MetadataResponseData.class).brokers()).isNotEmpty();

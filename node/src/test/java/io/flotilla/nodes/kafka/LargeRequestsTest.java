@@ -15,6 +15,7 @@ import io.grpc.Status;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
@@ -22,23 +23,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Large requests that together exceed the buffers take turns. They must all arrive in 3 s. */
+/** Large requests that together exceed the smallest pool of buffers take turns. */
 @Tag("campaign")
 class LargeRequestsTest {
   @Test
   void noConnectionIsClosed(@TempDir Path dir) throws Exception {
     var request = PublishRequest.newBuilder().setTopic("files");
-    request.addEventsBuilder().setValue(ByteString.copyFrom(new byte[5 << 19]));
-    try (var cluster = new KafkaCluster(1, dir);
+    request.addEventsBuilder().setValue(ByteString.copyFrom(new byte[15 << 20]));
+    try (var cluster = new KafkaCluster(1, dir, Map.of("FLOTILLA_GRPC_PUBLISH_BYTES_MAX", "8MiB"));
         var client = FlotillaClient.connect(cluster.nodes.servers().get(0))) {
-      cluster.nodes.budget(1).limitBuffers(() -> 24 << 20);
       client
           .admin()
           .createTopic(
               NewTopic.of("files", 1)
                   .withSettings(TopicSettings.NONE.withMessageBytesMax(16 << 20)));
-      // The first request of a new JVM is parsed slowly, and the others would pile up behind it.
-      ProducerServiceGrpc.newFutureStub(cluster.nodes.channel(1)).publish(request.build()).get();
       List<Future<?>> calls = new ArrayList<>();
       List<ManagedChannel> channels =
           Stream.generate(() -> cluster.nodes.newChannel(1)).limit(16).toList();

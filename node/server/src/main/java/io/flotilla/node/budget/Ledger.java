@@ -34,6 +34,9 @@ final class Ledger {
   /** A connection that has begun or ended no large request for this long counts as stalled. */
   private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  /** A large event takes four times its size on its way to the log, and its call some more. */
+  private static final int COPIES_MAX = 5;
+
   private final Time time;
   private final Share root;
   private final long bytesMax;
@@ -144,10 +147,13 @@ final class Ledger {
     return stalled.applyAsLong(largest) > 2 * (held(leaf, pool) + amount) ? largest : null;
   }
 
+  /** One request with a large event is moderate, even if it takes over half of a small pool. */
   private boolean isModeratelyBusy(Share connection) {
+    long largest = connection.largestHeapAmount;
+    long oneRequest = largest > BatchLimits.LARGE_BYTES ? COPIES_MAX * largest : 0;
     return connection.largeChangeNanos != null
         && time.nanos() - connection.largeChangeNanos < STALLED_NANOS
-        && held(connection, Pool.HEAP) <= bytesMax / 2;
+        && held(connection, Pool.HEAP) <= Math.max(bytesMax / 2, oneRequest);
   }
 
   /**
@@ -270,6 +276,9 @@ final class Ledger {
       each.heldByNodes[i] += leaf.fromNode ? amount : 0;
       each.childMax[i] = Math.max(each.childMax[i], child);
       child = each.held[i] - each.heldByNodes[i];
+    }
+    if (pool == Pool.HEAP) {
+      leaf.largestHeapAmount = Math.min(Math.max(leaf.largestHeapAmount, amount), leaf.held[i]);
     }
   }
 }

@@ -58,6 +58,9 @@ final class Share {
   /** When this leaf last took or released the heap for a large request; null if it never did. */
   @Nullable Long largeChangeNanos;
 
+  /** The largest amount of heap that this leaf took at once, and may still hold. */
+  long largestHeapAmount;
+
   // Guarded by the Scheduler.
   final Deque<Runnable> tasks = new ArrayDeque<>(2);
   final NavigableSet<Share> waiting =

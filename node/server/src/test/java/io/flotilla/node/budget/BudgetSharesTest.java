@@ -118,6 +118,24 @@ class BudgetSharesTest {
   }
 
   @Test
+  void aRequestThatTakesMostOfASmallPoolIsNotClosedForItsCallersNextOne() {
+    Holding large = user("anna").hold(Pool.HEAP);
+    for (int copy = 0; copy < 4; copy++) {
+      assertThat(large.tryAdd(15 * MIB)).isTrue();
+    }
+    assertThat(user("anna").hold(Pool.HEAP).tryAdd(15 * MIB)).isFalse();
+    assertThat(user("anna").hold(Pool.HEAP).tryAdd(MIB)).isFalse();
+    assertThat(disconnected).isEmpty();
+
+    large.add(-60 * MIB);
+    for (int request = 0; request < 60; request++) {
+      assertThat(large.tryAdd(MIB)).isTrue();
+    }
+    assertThat(user("anna").hold(Pool.HEAP).tryAdd(15 * MIB)).as("many requests").isTrue();
+    assertThat(disconnected).containsExactly("anna");
+  }
+
+  @Test
   void idleStreamsLeaveRoomForALargeRequest() {
     Account anna = user("anna");
     while (anna.hold(Pool.STREAMS).tryAdd(9_000)) {

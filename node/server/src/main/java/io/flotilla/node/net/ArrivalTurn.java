@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * A large request's turn to arrive. Many at once would overflow the buffers, and lose their
  * connections before one is complete. So a caller's other large requests are not read meanwhile.
- * They wait for a slow sender only while buffers are scarce, and never for a stalled one. Confined
- * to the event loop.
+ * They wait for a slow sender only while buffers are scarce, and never for a stalled one. A request
+ * that has lost its turn needs another once buffers are scarce. Confined to the event loop.
  */
 public final class ArrivalTurn {
   private static final long CHECK_MS = 250;
@@ -18,12 +18,16 @@ public final class ArrivalTurn {
   /** A turn lasts 30 s at most. */
   private static final int CHECKS_MAX = 120;
 
+  /** So much may always arrive between two turns, with the pings and calls in between. */
+  private static final long BETWEEN_TURNS_BYTES = 512 << 10;
+
   private final Channel channel;
   private final Account account;
   private final ReadCapacity.Permit permit;
   private boolean begun;
   private boolean advanced;
   private boolean kept;
+  private long bytesSinceEnd;
 
   public ArrivalTurn(Channel channel, Account account, long bytes) {
     this.channel = channel;
@@ -41,8 +45,14 @@ public final class ArrivalTurn {
   }
 
   /** Records that more bytes have arrived. */
-  public void advance() {
+  public void advance(int bytes) {
     advanced = true;
+    bytesSinceEnd += isOver() ? bytes : 0;
+  }
+
+  /** Whether the rest of the request must wait for a new turn. */
+  public boolean isNeededAgain() {
+    return bytesSinceEnd >= BETWEEN_TURNS_BYTES && account.holdsMost(Pool.BUFFERS);
   }
 
   /** Keeps the turn of a request that is complete, but still in the buffers. */
@@ -65,7 +75,7 @@ public final class ArrivalTurn {
     var unused = channel.eventLoop().schedule(check, CHECK_MS, TimeUnit.MILLISECONDS);
   }
 
-  /** Lets the next request arrive. The rest of this one needs no turn. */
+  /** Lets the next request arrive. */
   public void end() {
     begun = true;
     permit.close();

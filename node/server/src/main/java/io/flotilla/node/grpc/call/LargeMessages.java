@@ -48,10 +48,12 @@ final class LargeMessages {
         stream.missingBytes -= bytes;
         stream.prefixBytes = stream.missingBytes == 0 ? 0 : stream.prefixBytes;
         if (turn != null && stream.equals(owner)) {
-          turn.advance();
+          turn.advance(bytes);
           if (stream.missingBytes == 0) {
             turn.end();
             turn = null;
+          } else if (turn.isNeededAgain()) {
+            begin(stream);
           }
         }
       }

@@ -45,8 +45,8 @@ final class LargeFrame {
 
   /** Whether reading must pause. */
   boolean awaitsTurn(ByteBuf in) {
-    if (turn == null && in.readableBytes() >= PART_BYTES) {
-      turn = new ArrivalTurn(channel, socket.account(), length);
+    if (turn == null ? in.readableBytes() >= PART_BYTES : !complete && turn.isNeededAgain()) {
+      turn = new ArrivalTurn(channel, socket.account(), length - collected);
     }
     return turn != null && !turn.hasBegun();
   }
@@ -59,7 +59,7 @@ final class LargeFrame {
       complete = true;
       Objects.requireNonNull(turn).keep();
     } else if (bytes >= PART_BYTES) {
-      Objects.requireNonNull(turn).advance();
+      Objects.requireNonNull(turn).advance(bytes);
       socket.buffers().add(bytes);
       parts.add(in.readBytes(bytes));
       collected += bytes;

@@ -84,6 +84,7 @@ class CatchUpTest {
       CompletableFuture<Long> reader = readAll(away, "ledger", 200 + MISSED + 500);
       awaitLog(away, COMPLETE, 1);
       publish("ledger", 500);
+      workload.stopWriting(); // Under load, a follower is usually one entry behind.
       cluster.awaitCaughtUp();
       assertThat(reader.get(SOON.toSeconds(), TimeUnit.SECONDS)).isEqualTo(200 + MISSED + 500);
       Verdict.sound(cluster, workload);

@@ -145,7 +145,7 @@ public final class Workload implements AutoCloseable {
   }
 
   /** Stops writing and waits for every answer. May be called again. */
-  void stopWriting() {
+  public void stopWriting() {
     pace.shutdown();
     writersAreWell();
     Await.until("the writers stop", FINISH_MAX, pace::isTerminated);

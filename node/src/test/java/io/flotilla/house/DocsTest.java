@@ -165,7 +165,7 @@ class DocsTest {
           {"README.md", "(LICENSE)", "(LICENCE)", "LICENCE leads to no file"},
           {"README.md", "(LICENSE)", "(LICENSE#mit)", "has no headings"},
           {"README.md", "./flotilla up --dev ", "./flotilla up --developer ", "--developer"},
-          {"README.md", "verify TOPIC`", "verify TOPIC --fast`", "--fast"},
+          {"README.md", "verify notifications`", "verify notifications --fast`", "--fast"},
           {"README.md", ".md#beside-kafka)", ".md#beside)", "leads to no heading"},
           {walk, "(first-event.md)", "(#first-event)", "leads to no heading"},
           {walk, "--group billing ", "--group=billing --grup=1 ", "--grup"},

@@ -61,6 +61,9 @@ final class ConsumerProtocolGroup implements LiveGroup {
     /** Offline partitions that it owns, but is not told of. */
     final Set<PartitionId> withheld = new HashSet<>();
 
+    /** The partitions that the member last listed as its own; null until it does so here. */
+    @Nullable Set<Long> lastListed;
+
     @Nullable Set<PartitionId> lastSent;
     long expiresMs;
     long releaseByMs = Long.MAX_VALUE;
@@ -320,6 +323,15 @@ final class ConsumerProtocolGroup implements LiveGroup {
     MemberState row = sender(request);
     Heard heard = session(row);
     Set<PartitionId> assigned = assigned(row, heard);
+    KafkaConsumerHeartbeat beat = request.getConsumerHeartbeat();
+    // After an error or a lost response, a client sends all fields.
+    boolean full = beat.hasRebalanceTimeoutMs();
+    if (full || beat.getListsOwned()) {
+      heard.lastListed = new HashSet<>(beat.getOwnedList());
+    } else if (heard.lastListed == null && mustRelease(row)) {
+      // If the last coordinator never told it of those partitions, it has nothing to acknowledge.
+      throw KafkaRefusal.NOT_COORDINATOR.because("the coordinator is new: send all fields");
+    }
     int epoch = epoch();
     assigned.forEach(id -> heard.told.putIfAbsent(id, epoch));
     GroupImage image = shard.image(name);
@@ -329,13 +341,9 @@ final class ConsumerProtocolGroup implements LiveGroup {
             .setGroup(KafkaGroup.newBuilder().setGeneration(epoch))
             .setHeartbeatIntervalMs(
                 image != null && image.isRebalancing() ? REBALANCING_HEARTBEAT_MS : HEARTBEAT_MS);
-    KafkaConsumerHeartbeat beat = request.getConsumerHeartbeat();
     List<Long> ids = assigned.stream().map(PartitionId::toLong).toList();
-    // After a lost response, a client sends all fields.
-    if (!assigned.equals(heard.lastSent)
-        || beat.hasRebalanceTimeoutMs()
-        || (beat.getListsOwned()
-            && !new HashSet<>(ids).equals(new HashSet<>(beat.getOwnedList())))) {
+    // A response can also get lost between two nodes, which the client does not notice.
+    if (full || !assigned.equals(heard.lastSent) || !new HashSet<>(ids).equals(heard.lastListed)) {
       heard.lastSent = assigned;
       response.setListsAssigned(true).addAllAssigned(ids);
     }

@@ -90,6 +90,45 @@ class KafkaCoordinatorTest extends CoordinatorFixture {
     assertThatThrownBy(() -> beat(from("a", 2))).hasMessageContaining("no such member");
   }
 
+  /** A heartbeat of a client that has seen no error, and whose partitions have not changed. */
+  private KafkaCallResponse briefBeat(String id, int epoch) {
+    KafkaCallRequest.Builder request = from(id, epoch);
+    request.getConsumerHeartbeatBuilder().addNames("t1").addTopics("t1");
+    return call(request).join();
+  }
+
+  @Test
+  void aNewCoordinatorAsksAMemberWhetherItEverHeardOfARevokedPartition() {
+    beat(from("a", 0));
+    beat(from("b", 0));
+    beat(from("a", 1), P0);
+    beat(from("b", -1)); // Now a owns both, and does not know it yet.
+    failOver();
+    assertThat(beat(from("c", 0)).getAssignedList()).isEmpty();
+
+    // Its assignment is the same as before, so it would never acknowledge it.
+    assertThatThrownBy(() -> briefBeat("a", 2))
+        .cause()
+        .matches(why -> KafkaRefusal.NOT_COORDINATOR.isIn(GroupShard.rejection(why)));
+    assertThat(beat(from("a", 2), P0).getAssignedList()).containsExactly(P0);
+
+    assertThat(briefBeat("c", 4).getAssignedList()).containsExactly(P1);
+  }
+
+  /** A node repeats a forwarded heartbeat whose response is lost, and the client sees no error. */
+  @Test
+  void anAssignmentIsRepeatedUntilItsMemberListsIt() {
+    beat(from("a", 0));
+    beat(from("b", 0));
+    beat(from("a", 1), P0);
+
+    assertThat(briefBeat("b", 2).getAssignedList()).containsExactly(P1);
+    assertThat(briefBeat("b", 2).getAssignedList()).containsExactly(P1);
+
+    beat(from("b", 2), P1);
+    assertThat(briefBeat("b", 2).getListsAssigned()).isFalse();
+  }
+
   @Test
   void aPartitionWaitsForItsOwnerEvenIfItsTopicHadNoSubscriber() {
     beat(from("a", 0));

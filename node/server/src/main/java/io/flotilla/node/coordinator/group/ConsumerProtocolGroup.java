@@ -61,8 +61,11 @@ final class ConsumerProtocolGroup implements LiveGroup {
     /** Offline partitions that it owns, but is not told of. */
     final Set<PartitionId> withheld = new HashSet<>();
 
-    /** The partitions that the member last listed as its own; null until it does so here. */
-    @Nullable Set<Long> lastListed;
+    /** Whether the member has ever listed its partitions to this coordinator. */
+    boolean hasListed;
+
+    /** Whether it has listed exactly the assignment that was last sent. */
+    boolean acknowledged;
 
     @Nullable Set<PartitionId> lastSent;
     long expiresMs;
@@ -326,11 +329,16 @@ final class ConsumerProtocolGroup implements LiveGroup {
     KafkaConsumerHeartbeat beat = request.getConsumerHeartbeat();
     // After an error or a lost response, a client sends all fields.
     boolean full = beat.hasRebalanceTimeoutMs();
+    boolean changed = !assigned.equals(heard.lastSent);
+    List<Long> ids = assigned.stream().map(PartitionId::toLong).toList();
     if (full || beat.getListsOwned()) {
-      heard.lastListed = new HashSet<>(beat.getOwnedList());
-    } else if (heard.lastListed == null && mustRelease(row)) {
+      heard.hasListed = true;
+      heard.acknowledged = new HashSet<>(ids).equals(new HashSet<>(beat.getOwnedList()));
+    } else if (!heard.hasListed && mustRelease(row)) {
       // If the last coordinator never told it of those partitions, it has nothing to acknowledge.
       throw KafkaRefusal.NOT_COORDINATOR.because("the coordinator is new: send all fields");
+    } else if (changed) {
+      heard.acknowledged = false;
     }
     int epoch = epoch();
     assigned.forEach(id -> heard.told.putIfAbsent(id, epoch));
@@ -341,9 +349,8 @@ final class ConsumerProtocolGroup implements LiveGroup {
             .setGroup(KafkaGroup.newBuilder().setGeneration(epoch))
             .setHeartbeatIntervalMs(
                 image != null && image.isRebalancing() ? REBALANCING_HEARTBEAT_MS : HEARTBEAT_MS);
-    List<Long> ids = assigned.stream().map(PartitionId::toLong).toList();
     // A response can also get lost between two nodes, which the client does not notice.
-    if (full || !assigned.equals(heard.lastSent) || !new HashSet<>(ids).equals(heard.lastListed)) {
+    if (full || changed || !heard.acknowledged) {
       heard.lastSent = assigned;
       response.setListsAssigned(true).addAllAssigned(ids);
     }

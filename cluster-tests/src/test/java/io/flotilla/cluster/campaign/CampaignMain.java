@@ -15,11 +15,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
- * Runs the campaign for hours, started by hand. Repeats all scenarios until the time is up, in an
- * order that the seed determines. Prints one line per scenario and a verdict at the end. Exits with
- * 1 if a guarantee was violated. All other output goes to {@code campaign.log}.
+ * Runs the campaign for hours, started by hand. Repeats all scenarios, or the named ones, until the
+ * time is up, in an order that the seed determines. Prints one line per scenario and a verdict at
+ * the end. Exits with 1 if a guarantee was violated. All other output goes to {@code campaign.log}.
  */
 public final class CampaignMain {
   private static final long DISK_BYTES = 4L << 30;
@@ -30,7 +31,7 @@ public final class CampaignMain {
 
   private CampaignMain() {}
 
-  /** Options as name=value: minutes, seed, nodes. */
+  /** Options as name=value: minutes, seed, nodes, scenarios, reports. */
   public static void main(String[] args) throws IOException {
     Map<String, String> options = new TreeMap<>();
     for (String arg : args) {
@@ -40,6 +41,7 @@ public final class CampaignMain {
     int nodes = Integer.parseInt(options.getOrDefault("nodes", "3"));
     long minutes = Long.parseLong(options.getOrDefault("minutes", "60"));
     long seed = Long.parseLong(options.getOrDefault("seed", "1"));
+    List<Scenario> scenarios = scenarios(options.getOrDefault("scenarios", ""));
     Path reports = Path.of(options.getOrDefault("reports", "cluster-tests/target/campaign"));
     Path log = Files.createDirectories(reports).resolve("campaign.log");
     CONSOLE.println("each fault, the clients' warnings and the details of a failure: " + log);
@@ -51,21 +53,33 @@ public final class CampaignMain {
     try (TestBucket bucket = new TestBucket();
         TestCluster cluster = Scenario.cluster(nodes, DISK_BYTES)) {
       CampaignBackup.prepare(cluster, bucket).start();
-      sound = run(new Campaign(cluster, reports, bucket), cluster, minutes, seed);
+      sound = run(new Campaign(cluster, reports, bucket), cluster, scenarios, minutes, seed);
     } finally {
       System.setErr(errors); // For an exception that ends the campaign.
     }
     System.exit(sound ? 0 : 1);
   }
 
-  private static boolean run(Campaign campaign, TestCluster cluster, long minutes, long seed) {
+  /** Parses names with commas between them. No name means all scenarios. */
+  private static List<Scenario> scenarios(String names) {
+    List<Scenario> all = List.of(Scenario.values());
+    try {
+      return names.isEmpty() ? all : Stream.of(names.split(",")).map(Scenario::valueOf).toList();
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(
+          "unknown scenario in " + names + "; choose from " + all, e);
+    }
+  }
+
+  private static boolean run(
+      Campaign campaign, TestCluster cluster, List<Scenario> scenarios, long minutes, long seed) {
     Instant end = Instant.now().plus(Duration.ofMinutes(minutes));
     Random random = new Random(seed);
     List<Campaign.Outcome> broken = new ArrayList<>();
     List<Scenario> next = new ArrayList<>();
     while (Instant.now().isBefore(end)) {
       if (next.isEmpty()) {
-        next.addAll(List.of(Scenario.values()));
+        next.addAll(scenarios);
         Collections.shuffle(next, random);
       }
       Duration lasts = SCENARIO_MIN.plusSeconds(random.nextInt(SCENARIO_MORE_SECONDS));

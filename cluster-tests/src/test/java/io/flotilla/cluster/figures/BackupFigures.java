@@ -80,6 +80,7 @@ final class BackupFigures {
         TestCluster cluster =
             TestCluster.of(nodes)
                 .with("topics.cleanup-interval: 1s\n" + DiskFigures.NO_BALANCING)
+                .with("backup.keep-delay: 0s") // The figure of the requests shortens the window.
                 .withJava(bucket.javaOptions())
                 .start();
         FlotillaClient client = BackupBench.client(cluster)) {

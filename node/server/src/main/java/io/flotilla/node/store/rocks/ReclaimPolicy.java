@@ -12,7 +12,9 @@ import java.util.concurrent.TimeUnit;
  * @param freeBytes with the space that others free when it is needed
  */
 record ReclaimPolicy(long freeBytes, long diskBytes) {
-  private static final double SHARE_MAX = 0.45;
+  /** Above a half, so that a rewrite frees more than it writes while there is room. */
+  private static final double SHARE_MAX = 0.55;
+
   private static final double SHARE_MIN = 1 / 32.0;
 
   /** The average rate at which keys are rewritten for little garbage. */
@@ -36,7 +38,7 @@ record ReclaimPolicy(long freeBytes, long diskBytes) {
   }
 
   /**
-   * A blob file is rewritten if this share of it is garbage: 45 % while 28 % of the disk are free,
+   * A blob file is rewritten if this share of it is garbage: 55 % while 32 % of the disk are free,
    * a quarter at 20 %, and 1/32 at 11 %.
    */
   double garbageShare() {

@@ -17,7 +17,7 @@ class ReclaimPolicyTest {
   void filesNeedLessGarbageAsTheDiskFills() {
     assertThat(
             IntStream.of(90, 30, 20, 15, 10, -5).mapToObj(percent -> free(percent).garbageShare()))
-        .containsExactly(0.45, 0.45, 0.25, 0.125, 1 / 32.0, 1 / 32.0);
+        .containsExactly(0.55, 0.5, 0.25, 0.125, 1 / 32.0, 1 / 32.0);
   }
 
   @Test

@@ -33,9 +33,10 @@ import java.util.List;
  * @param checkpointInterval The store is flushed at least this often while anything is written.
  *     Default 30 s. Lower it to replay less after a crash of a quiet node.
  * @param balanceHold Delay before preferred-leader election: the preferred node must have been
- *     healthy and caught up for this long. Up to three times as long while another replica is down.
- *     No leadership returns while a replica catches up. Default 10 s. Raise it if leaderships move
- *     too often; lower it to balance load sooner after a restart.
+ *     healthy and caught up for this long. Up to three times as long while another replica is down,
+ *     and six times for a coordinator that waits for a consumer. No leadership returns while a
+ *     replica catches up. Default 10 s. Raise it if leaderships move too often; lower it to balance
+ *     load sooner after a restart.
  * @param logKeepBytes Bytes of each group's Raft log that are kept for a replica that is down or
  *     behind, even on a full disk and after a restart. Fewer if the entries are so small that they
  *     would take a tenth of the heap. Default 128 MiB. Lower it on small disks with many groups.

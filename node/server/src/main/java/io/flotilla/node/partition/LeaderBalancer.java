@@ -89,7 +89,7 @@ public final class LeaderBalancer implements AutoCloseable {
     this.hold = hold;
   }
 
-  /** Names the groups whose transfer waits as if a follower were behind. Call before start. */
+  /** Names the groups in which a consumer's session timeout runs. Call before start. */
   public void postponeWhile(LongPredicate badMoment) {
     postponed = badMoment;
   }
@@ -146,7 +146,7 @@ public final class LeaderBalancer implements AutoCloseable {
       boolean young = replica.status().appliedIndex() <= YOUNG_ENTRIES;
       boolean complete =
           replica.followers().stream().allMatch(one -> replica.isCaughtUp(one.peer()));
-      boolean held = delay.check(complete && !postponed.test(replica.group()), time.nanos());
+      boolean held = delay.check(complete, postponed.test(replica.group()), time.nanos());
       // A node that replays other groups would take long to begin leading this one.
       boolean busy = servesReplay(replica) || conditions.of(preferred).getStarting();
       boolean due = (young || (held && !busy)) && !hasJustLed(replica.group());

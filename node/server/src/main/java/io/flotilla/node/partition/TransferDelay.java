@@ -4,29 +4,44 @@ import java.time.Duration;
 
 /**
  * The delay before one Raft group's preferred-leader election. It starts when the preferred node
- * has caught up. It ends when all followers have been caught up for the hold time: a transfer
- * pauses writes longer while a follower is down or catching up. It lasts at most {@value
- * #HOLDS_MAX} hold times. Confined to one thread.
+ * has caught up. It ends when nothing has stood in the way for the hold time. A transfer pauses
+ * writes longer while a follower is down or catching up, and it restarts the session timeouts of
+ * consumers. Neither delays it forever. Confined to one thread.
  */
 final class TransferDelay {
-  private static final int HOLDS_MAX = 3;
+  private static final int HOLDS_MAX_FOR_FOLLOWER = 3;
+
+  /** By default a minute, which outlasts the session timeout of Kafka's consumers, 45 s. */
+  private static final int HOLDS_MAX_FOR_MEMBER = 6;
 
   private final long holdNanos;
   private final long startNanos;
   private long allCaughtUpNanos;
+  private long allPresentNanos;
 
   TransferDelay(Duration hold, long nowNanos) {
     holdNanos = hold.toNanos();
     startNanos = nowNanos;
     allCaughtUpNanos = nowNanos;
+    allPresentNanos = nowNanos;
   }
 
-  /** Records whether all followers are caught up now. True if the delay has ended. */
-  boolean check(boolean allCaughtUp, long nowNanos) {
+  /**
+   * Records whether all followers are caught up now, and whether a consumer's session timeout runs.
+   * True if the delay has ended.
+   */
+  boolean check(boolean allCaughtUp, boolean awaitsMember, long nowNanos) {
     if (!allCaughtUp) {
       allCaughtUpNanos = nowNanos;
     }
-    return nowNanos - allCaughtUpNanos >= holdNanos
-        || (nowNanos - startNanos) / HOLDS_MAX >= holdNanos;
+    if (awaitsMember) {
+      allPresentNanos = nowNanos;
+    }
+    return hasHeld(allCaughtUpNanos, HOLDS_MAX_FOR_FOLLOWER, nowNanos)
+        && hasHeld(allPresentNanos, HOLDS_MAX_FOR_MEMBER, nowNanos);
+  }
+
+  private boolean hasHeld(long sinceNanos, int holdsMax, long nowNanos) {
+    return nowNanos - sinceNanos >= holdNanos || (nowNanos - startNanos) / holdsMax >= holdNanos;
   }
 }

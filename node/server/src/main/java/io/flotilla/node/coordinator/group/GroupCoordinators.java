@@ -72,7 +72,8 @@ public final class GroupCoordinators {
   /** Whether a session timeout runs in this Raft group. A new leader would begin it again. */
   public boolean awaitsMember(long raftGroup) {
     return shards.stream()
-        .anyMatch(shard -> shard.grpc.awaitsMember() && shard.context.isIn(raftGroup));
+        .filter(shard -> shard.context.isIn(raftGroup))
+        .anyMatch(shard -> shard.grpc.awaitsMember() || shard.kafka.awaitsMember());
   }
 
   /** Called when the metadata has changed, since topics may have been created or deleted. */

@@ -35,6 +35,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +68,8 @@ final class KafkaCoordinator {
   /** Orders the commits of this leadership, so that a late one does not undo a newer one. */
   private final CommitOrder.Builder order = CommitOrder.newBuilder();
 
+  private final AtomicBoolean silenceCheckQueued = new AtomicBoolean();
+  private volatile boolean memberIsSilent;
   private long leadsSinceMs;
 
   KafkaCoordinator(GroupShard shard, Duration retention) {
@@ -77,6 +80,28 @@ final class KafkaCoordinator {
 
   Map<String, LiveGroup> groups() {
     return groups;
+  }
+
+  /**
+   * Whether a member has not found this leader yet, or has missed its heartbeats. Any thread may
+   * ask this. Finding out visits all members, so only a call starts it, and the next has the
+   * answer.
+   */
+  boolean awaitsMember() {
+    if (silenceCheckQueued.compareAndSet(false, true)) {
+      shard.context.execute(this::checkSilence);
+    }
+    return memberIsSilent;
+  }
+
+  private void checkSilence() {
+    silenceCheckQueued.set(false);
+    memberIsSilent =
+        groups.entrySet().stream().anyMatch(one -> hasSilentMember(one.getKey(), one.getValue()));
+  }
+
+  private boolean hasSilentMember(String name, LiveGroup group) {
+    return shard.members(name).keySet().stream().anyMatch(id -> group.presence(id).node() == 0);
   }
 
   void lead() {

@@ -115,6 +115,29 @@ class KafkaCoordinatorTest extends CoordinatorFixture {
     assertThat(briefBeat("c", 4).getAssignedList()).containsExactly(P1);
   }
 
+  @Test
+  void aNewCoordinatorTellsTheBalancerOfASilentMemberUntilItExpires() {
+    beat(from("a", 0).setNodeId(1));
+    beat(from("b", 0).setNodeId(1));
+    beat(from("a", 1).setNodeId(1), P0);
+    assertThat(balancerWaits()).isFalse();
+
+    failOver();
+
+    for (int passed = 0; passed <= ConsumerProtocolGroup.SESSION_TIMEOUT_MS; passed += 5_000) {
+      beat(from("a", 2).setNodeId(1), P0);
+      assertThat(balancerWaits()).as("after %d ms", passed).isTrue();
+      pass(5_000);
+    }
+    assertThat(stored().members()).containsOnlyKeys("a");
+    assertThat(balancerWaits()).isFalse();
+  }
+
+  private boolean balancerWaits() {
+    node.groups.awaitsMember(CoordinatorNode.RAFT_GROUP); // The next call has its answer.
+    return node.groups.awaitsMember(CoordinatorNode.RAFT_GROUP);
+  }
+
   /** A node repeats a forwarded heartbeat whose response is lost, and the client sees no error. */
   @Test
   void anAssignmentIsRepeatedUntilItsMemberListsIt() {

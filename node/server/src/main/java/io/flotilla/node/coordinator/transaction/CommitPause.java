@@ -12,6 +12,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
@@ -29,6 +31,16 @@ final class CommitPause {
 
   /** The pause ends by itself after this many waits, in case the backup has failed. */
   private static final long WAITS_MAX = 3;
+
+  /**
+   * Readers must not wait for more than 2 s after a transaction's timeout, and a commit that came
+   * in time must not be aborted. So the pause ends once such a commit has waited this long. The
+   * backup's point is then partial. A pause with longer waits is the backup's last resort, and
+   * holds.
+   */
+  private static final long OVERDUE_WAIT_MS_MAX = 1_250;
+
+  private static final long OVERDUE_CHECK_MS = 250;
 
   private static final String RESUMED = "resumed";
   private static final String DELIVERED = "delivered";
@@ -74,10 +86,30 @@ final class CommitPause {
    * of a busy user, and the pause must not. So it counts only from when it leaves that queue.
    *
    * @param propose runs its argument at that moment, and fails with what that throws
+   * @param overdue whether the transaction is past its timeout
    */
-  <T> CompletableFuture<T> commit(Function<Runnable, CompletableFuture<T>> propose) {
+  <T> CompletableFuture<T> commit(
+      Function<Runnable, CompletableFuture<T>> propose, BooleanSupplier overdue) {
+    return commit(propose, overdue, 0);
+  }
+
+  /**
+   * @param waitedMs in all pauses so far
+   */
+  private <T> CompletableFuture<T> commit(
+      Function<Runnable, CompletableFuture<T>> propose, BooleanSupplier overdue, long waitedMs) {
+    if (pause != null
+        && pause.waitMs == WAIT_MS_MIN
+        && waitedMs >= OVERDUE_WAIT_MS_MAX
+        && overdue.getAsBoolean()) {
+      end();
+    }
     if (pause != null) {
-      return waiters.await(RESUMED, WAITS_MAX * pause.waitMs).thenCompose(woken -> commit(propose));
+      long beganNanos = context.time().nanos();
+      return waiters
+          .await(RESUMED, OVERDUE_CHECK_MS)
+          .thenApply(woken -> TimeUnit.NANOSECONDS.toMillis(context.time().nanos() - beganNanos))
+          .thenCompose(ms -> commit(propose, overdue, waitedMs + ms));
     }
     CompletableFuture<Void> answered = new CompletableFuture<>();
     Runnable leavesQueue =
@@ -97,7 +129,7 @@ final class CommitPause {
         .exceptionallyCompose(
             fault ->
                 FlotillaException.unwrap(fault) instanceof PausedException
-                    ? commit(propose)
+                    ? commit(propose, overdue, waitedMs)
                     : CompletableFuture.failedFuture(fault));
   }
 

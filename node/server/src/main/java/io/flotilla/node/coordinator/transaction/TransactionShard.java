@@ -69,6 +69,9 @@ final class TransactionShard implements Shard {
     long newestConnection;
     boolean timedOut;
 
+    /** It would have been aborted, but its commit is waiting. */
+    boolean overdue;
+
     /** Its first request to commit. Later ones cannot put the timeout off any further. */
     @Nullable CompletableFuture<?> commit;
 
@@ -206,6 +209,7 @@ final class TransactionShard implements Shard {
       return;
     }
     if (known.commit != null && !known.commit.isDone()) {
+      known.overdue = true;
       timeouts.after(RETRY_MS, name, () -> checkTimeout(name));
       return;
     }
@@ -351,14 +355,15 @@ final class TransactionShard implements Shard {
     DecideTransaction.Builder decide = command.getDecideBuilder();
     decide.setNumber(row == null ? 0 : row.getNumber());
     if (decide.getCommit()) {
+      Open known = row == null ? null : open.get(name);
       CompletableFuture<TransactionOutcome> decided =
           pause.commit(
               leavesQueue -> {
                 decide.setWritesLost(row != null && wasRecovered(row));
                 return propose(command, leavesQueue);
-              });
-      Open known = open.get(name);
-      if (row != null && known != null && known.commit == null) {
+              },
+              () -> known != null && known.overdue);
+      if (known != null && known.commit == null) {
         known.commit = decided;
       }
       return afterMarkers(name, decided);

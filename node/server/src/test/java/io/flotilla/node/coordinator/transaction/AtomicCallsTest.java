@@ -525,11 +525,7 @@ class AtomicCallsTest {
     var busy = begin("busy");
     var idle = begin("idle");
     pass(59_000);
-    var pause = PauseCommits.newBuilder().setId(7).setWaitMs(4_000);
-    for (int number = 0; number < Coordinators.COUNT; number++) {
-      var request = TransactionCallRequest.newBuilder().setCoordinator(number).setPause(pause);
-      var unused = coordinators.call(request.build(), Runnable::run);
-    }
+    pauseAll(PauseCommits.newBuilder().setId(7).setWaitMs(4_000));
     var commit = DecideTransaction.newBuilder().setCommit(true);
     var inTime = request(busy.setDecide(commit));
     var atomic = call(ANN, 0, event(0));
@@ -543,6 +539,46 @@ class AtomicCallsTest {
     assertThat(late).isCompletedExceptionally();
     assertThat(atomic).isCompletedWithValue("committed");
     assertThat(markers()).containsExactly(false, true, true);
+  }
+
+  @Test
+  void aCommitPastItsTimeoutEndsAPauseThatNobodyResumesAndTheBackupLearnsThat() {
+    var busy = begin("busy");
+    pass(59_900);
+    pauseAll(PauseCommits.newBuilder().setId(7));
+    var inTime = request(busy.setDecide(DecideTransaction.newBuilder().setCommit(true)));
+    pass(1_000);
+    assertThat(markers()).isEmpty();
+    pass(1_000);
+    assertThat(inTime).isCompleted();
+    assertThat(markers()).containsExactly(true);
+    assertThat(pausedThroughout("busy", 7)).isFalse();
+  }
+
+  @Test
+  void aCommitWithTimeLeftDoesNotEndAPause() {
+    var busy = begin("busy");
+    pauseAll(PauseCommits.newBuilder().setId(7));
+    var commit = request(busy.setDecide(DecideTransaction.newBuilder().setCommit(true)));
+    pass(2_900);
+    assertThat(markers()).isEmpty();
+    assertThat(pausedThroughout("busy", 7)).isTrue();
+    pass(100);
+    assertThat(commit).isCompleted();
+  }
+
+  private void pauseAll(PauseCommits.Builder pause) {
+    for (int number = 0; number < Coordinators.COUNT; number++) {
+      var request = TransactionCallRequest.newBuilder().setCoordinator(number).setPause(pause);
+      var unused = coordinators.call(request.build(), Runnable::run);
+    }
+  }
+
+  /** Resumes the coordinator of this name. */
+  private boolean pausedThroughout(String name, long pause) {
+    var request =
+        TransactionCallRequest.newBuilder().setCoordinator(Coordinators.of(name)).setResume(pause);
+    return coordinators.call(request.build(), Runnable::run).join().getPausedThroughout();
   }
 
   private TransactionCommand.Builder begin(String name) {

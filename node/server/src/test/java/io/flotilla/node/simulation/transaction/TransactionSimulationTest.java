@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Transactions keep their promises under any faults. Each check finds a bug. */
 class TransactionSimulationTest {
@@ -20,6 +21,13 @@ class TransactionSimulationTest {
   @Test
   void transactionsCountOnceOrNotAtAllAndNeverHang() {
     Seeds.some(SEEDS).forEach(seed -> TransactionSimulation.run(seed, null));
+  }
+
+  /** With these seeds, pauses for the backup kept a transaction open after its timeout. */
+  @ParameterizedTest
+  @ValueSource(longs = {113, 660_541_310_830_819L})
+  void aPauseThatIsNeverResumedLetsNothingHang(long seed) {
+    TransactionSimulation.run(seed, null);
   }
 
   @Test

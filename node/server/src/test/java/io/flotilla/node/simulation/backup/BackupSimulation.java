@@ -186,6 +186,7 @@ final class BackupSimulation {
     if (image.isHidden(group)) {
       source.director().leads = false;
       source.cluster.recoverMetadata();
+      ledger.settingsLost = true;
     } else {
       source.cluster.recover(group);
     }

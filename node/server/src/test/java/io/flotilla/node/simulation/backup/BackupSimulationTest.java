@@ -22,6 +22,12 @@ class BackupSimulationTest {
     Seeds.some(SEEDS).forEach(seed -> BackupSimulation.run(seed, null));
   }
 
+  /** With this seed, a topic is compacted, and then a recovery undoes its setting. */
+  @Test
+  void aLogThatIsNoLongerCompactedIsRestoredWithItsGaps() {
+    BackupSimulation.run(1_000_298, null);
+  }
+
   @Test
   void everyRestoreAndPromotionHasTheTransactionsOfOneInstant() {
     Seeds.some(SEEDS / 4).forEach(seed -> BankSimulation.run(seed, null));

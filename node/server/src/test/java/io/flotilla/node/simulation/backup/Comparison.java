@@ -42,6 +42,9 @@ record Comparison(Ledger ledger, SimCluster restored, Map<PartitionId, Partition
           List<Ledger.Stored> wanted =
               ledger.events(source, log.state().getLogStartOffset(), log.histories());
           boolean compacts = restored.topicOf(id).compacts();
+          if (!compacts && ledger.settingsLost) { // The source has the same gaps.
+            wanted.removeIf(one -> ledger.compacted.contains(one) && !found.contains(one));
+          }
           Invariant.SAME_EVENTS.require(
               compacts ? wanted.containsAll(found) : wanted.equals(found),
               "%s has %s instead of %s",

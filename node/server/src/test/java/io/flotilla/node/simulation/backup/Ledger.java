@@ -55,6 +55,12 @@ final class Ledger {
 
   final Map<Input, Output> outputs = new HashMap<>();
 
+  /** The events that the source's compaction has removed. */
+  final Set<Stored> compacted = new HashSet<>();
+
+  /** Whether a recovery of the metadata may have undone a topic's change to compaction. */
+  boolean settingsLost;
+
   /** Whether two copies have written points, and that was not accepted yet. */
   boolean forked;
 

@@ -28,7 +28,9 @@ import io.flotilla.proto.state.v1.Segment;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** What clients, retention and compaction do to a source. One thread. */
 record Workload(World world, Source source) {
@@ -203,7 +205,10 @@ record Workload(World world, Source source) {
     if (early) {
       cluster().log(id).edit(id, PartitionState.Builder::clearBackup);
     }
+    Set<Ledger.Stored> removed = new HashSet<>(Comparison.read(cluster().reader(id)));
     cluster().compact(id, upTo);
+    Comparison.read(cluster().reader(id)).forEach(removed::remove);
+    world.ledger.compacted.addAll(removed);
     if (early) {
       cluster().log(id).edit(id, state -> state.setBackup(progress));
     } else if (world.has(Mutant.SEGMENTS_NEVER_BECOME_STALE)) {

@@ -109,7 +109,7 @@ final class Rewrites {
     } else if (requireNonNull(partition)
         .read((reader, state) -> EvictedPart.contains(state, next.segment().getEndOffset() - 1))) {
       unwanted.remove(next);
-      shortenEvicted(next.segment(), partition, segments);
+      shortenEvicted(next.segment().getEndOffset(), partition, segments);
       return !unwanted.isEmpty();
     } else if (replaceTowards(next.segment(), requireNonNull(partition), segments)) {
       return true;
@@ -191,11 +191,15 @@ final class Rewrites {
     return ageMs < 0 ? Long.MAX_VALUE : ageMs;
   }
 
-  /** Rewrites an evicted segment from the bucket, if that removes trimmed batches. */
-  private void shortenEvicted(Segment old, PartitionBackup partition, SegmentWriter segments) {
+  /**
+   * Rewrites an evicted segment from the bucket, if that removes trimmed batches. It reads the row
+   * again: the segment may have been evicted while it was queued, which changes that.
+   */
+  private void shortenEvicted(long end, PartitionBackup partition, SegmentWriter segments) {
+    Segment old = partition.read((reader, now) -> reader.segments().at(end - 1));
     PartitionState state = partition.read((reader, now) -> now);
     long start = state.getLogStartOffset();
-    if (lost.contains(old) || old.getFirstOffset() >= start || old.getEndOffset() <= start) {
+    if (old == null || lost.contains(old) || old.getFirstOffset() >= start || end <= start) {
       return;
     }
     List<StoredBatch> batches;

@@ -385,6 +385,35 @@ class OverloadedBackupTest {
     assertThat(segments(tiered)).extracting(Segment::getEndOffset).containsExactly(5L);
   }
 
+  @Test
+  void trimmedEventsLeaveASegmentThatIsEvictedWhileItsRewriteWaits() {
+    CreateTopic.Builder topic = CreateTopic.newBuilder().setName("tiered").setPartitions(1);
+    topic.getSettingsBuilder().setLocalMs(1);
+    cluster.create(topic);
+    PartitionId tiered =
+        cluster.partitions().stream().filter(one -> !one.equals(id)).findAny().orElseThrow();
+    backup = source.leader(cluster.groupOf(tiered), source.backup().getRun()).backup;
+    Event event = Event.newBuilder().setValue(ByteString.copyFrom(new byte[1_000])).build();
+    var batch = Machine.anonymous(BatchCodec.encode(List.of(event), Compression.COMPRESSION_NONE));
+    for (int i = 0; i < 10; i++) {
+      cluster.apply(tiered, PartitionCommand.newBuilder().setAppend(batch));
+    }
+    round();
+    round();
+    cluster.apply(tiered, Machine.trimOf(tiered, 2).toBuilder());
+    world.nowMs += Duration.ofDays(1).toMillis();
+    world.outageUntilMs = Long.MAX_VALUE;
+    assertThatThrownBy(backup::maintain).hasMessageContaining("does not answer");
+    world.outageUntilMs = 0;
+    backup.evictions().step();
+    assertThat(cluster.reader(tiered).state().getLocalStartOffset()).isGreaterThan(2);
+
+    world.nowMs += 60_000;
+    backup.maintain();
+
+    assertThat(segments(tiered).get(0).getFirstOffset()).isEqualTo(2);
+  }
+
   private List<Segment> segments(PartitionId partition) {
     return cluster.reader(partition).segments().within(0, Long.MAX_VALUE, 1_000);
   }

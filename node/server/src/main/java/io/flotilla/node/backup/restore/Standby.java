@@ -311,6 +311,7 @@ final class Standby {
 
   /** Without the points in between, deletions cannot be told from losses, and tombstones lack. */
   private void moveTo(RestoreJob job, PointName name, boolean unread, SavedCluster next) {
+    saved = null; // Its manifests now belong to the next point, even if the move fails.
     PointName parent = PointName.parse(next.point().getParent());
     boolean newRun = next.point().getRun() != job.getPointRun();
     // A writer's point has no parent if it never learned that its first ones had arrived.
@@ -341,7 +342,6 @@ final class Standby {
               ? "the source's backup was restarted, or its metadata was recovered"
               : "points of the source are missing");
     }
-    saved = null; // Its manifests now belong to the next point.
     target.alter(change.build());
     saved = next;
     problem = null;

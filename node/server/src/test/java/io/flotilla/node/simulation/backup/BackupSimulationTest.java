@@ -28,6 +28,12 @@ class BackupSimulationTest {
     BackupSimulation.run(1_000_298, null);
   }
 
+  /** With this seed, the bucket fails while the standby moves on to a point of another copy. */
+  @Test
+  void aStandbyThatCannotMoveOnImportsNothingOfTheNextPoint() {
+    BackupSimulation.run(2_000_700, null);
+  }
+
   @Test
   void everyRestoreAndPromotionHasTheTransactionsOfOneInstant() {
     Seeds.some(SEEDS / 4).forEach(seed -> BankSimulation.run(seed, null));

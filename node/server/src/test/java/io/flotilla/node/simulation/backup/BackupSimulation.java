@@ -154,7 +154,8 @@ final class BackupSimulation {
     depth--;
   }
 
-  private void follow(Target target) {
+  /** Returns false if the step has failed. */
+  private boolean follow(Target target) {
     long at = PointName.of(target.job().getPoint()).number();
     FlotillaException why = target.step();
     standbyMayStop |= at <= ledger.lastCollectedPoint;
@@ -163,6 +164,7 @@ final class BackupSimulation {
     if (world.oneIn(5)) {
       target.compact();
     }
+    return why == null;
   }
 
   private void disaster() {
@@ -260,7 +262,9 @@ final class BackupSimulation {
     ledger.wrote(newest, ledger.moment(source.cluster), source.cluster, world.nowMs); // It has all.
     for (String at = ""; standby != null && !at.equals(standby.job().getPoint()); ) {
       at = standby.job().getPoint();
-      follow(standby);
+      if (!follow(standby)) {
+        follow(standby); // A node, too, tries again. The first attempt may only find the damage.
+      }
     }
     if (standby != null && !ledger.diverged) {
       Invariant.CATCHES_UP.require(

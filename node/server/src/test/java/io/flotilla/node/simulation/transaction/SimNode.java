@@ -109,7 +109,9 @@ final class SimNode {
         return withheld;
       }
     }
-    var sent = world.retry(() -> attempt(command), thread::runs);
+    long deadlineMs = world.nowMs + timeout.toMillis();
+    var sent =
+        world.retry(() -> attempt(command), () -> thread.runs() && world.nowMs <= deadlineMs);
     world.after(
         timeout.toMillis(),
         () -> {

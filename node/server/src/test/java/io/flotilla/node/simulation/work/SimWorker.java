@@ -116,7 +116,9 @@ final class SimWorker {
     known.add(id);
     Invariant.FAIR_RETRIES.require(
         points() <= Suspects.WORKER_POINTS, "a worker has too many suspects", event);
-    boolean isLong = world.hasLongJobs && event.offset % 30 == 7 && event.offset < 200;
+    // A handler that outlasts its lease without extending it is not fixed: its job gets parked.
+    boolean mayBeLong = world.hasLongJobs && (extendsLeases || !world.handlersAreFixed);
+    boolean isLong = mayBeLong && event.offset % 30 == 7 && event.offset < 200;
     world.after(
         world.random.nextInt(isLong ? 15 * policy.getLeaseMs() : 15), () -> finish(id, event));
     extendLater(id);

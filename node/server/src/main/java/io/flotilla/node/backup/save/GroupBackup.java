@@ -29,9 +29,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
@@ -52,7 +52,7 @@ public final class GroupBackup {
   private final long raftGroup;
   private final LeaderLog log;
   private final LostSegments lost = new LostSegments();
-  private final SortedMap<PartitionId, PartitionBackup> partitions = new TreeMap<>();
+  private final NavigableMap<PartitionId, PartitionBackup> partitions = new TreeMap<>();
   private final Rewrites rewrites;
   private final Evictions evictions;
   private final BucketChecks checks;
@@ -178,7 +178,8 @@ public final class GroupBackup {
     boolean over =
         writer == null
             || writer.isOver(SaveLimits.periodMs(image.backup().getKeepMs()))
-            || published.getCycle().getNumber() > writer.cycle().getNumber();
+            || published.getCycle().getNumber() > writer.cycle().getNumber()
+            || mayHaveBeenEmpty(ids);
     over |= lost.takeManifestFlag();
     try (Snapshot snapshot = log.snapshot()) {
       for (PartitionId id : ids) {
@@ -205,6 +206,15 @@ public final class GroupBackup {
       partitions.clear();
     }
     return writer;
+  }
+
+  /**
+   * Whether all of these partitions are new to the cycle. Then a point may have found the Raft
+   * group without any, and so lets the collector delete this cycle, with the segments that it would
+   * get.
+   */
+  private boolean mayHaveBeenEmpty(List<PartitionId> ids) {
+    return !ids.isEmpty() && ids.stream().noneMatch(partitions::containsKey);
   }
 
   private List<PartitionBackup> each(List<PartitionId> ids, ManifestWriter writer) {
@@ -243,7 +253,12 @@ public final class GroupBackup {
   private void save(
       RoundStep step, ManifestWriter writer, BooleanSupplier inTime, GroupSaved.Builder saved) {
     MetadataImage image = log.image();
-    List<PartitionBackup> all = each(backedUp(image), writer);
+    List<PartitionId> ids = backedUp(image);
+    if (mayHaveBeenEmpty(ids)) {
+      throw FlotillaException.notLeader(
+          "all of its partitions have changed during the round", null);
+    }
+    List<PartitionBackup> all = each(ids, writer);
     try (Snapshot snapshot = pause.remove(step)) {
       begin(all, writer.cycle(), image); // Also proves that the snapshot is a leader's.
       all.forEach(one -> one.noteTransactions(snapshot));

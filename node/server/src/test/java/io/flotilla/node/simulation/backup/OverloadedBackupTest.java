@@ -414,6 +414,45 @@ class OverloadedBackupTest {
     assertThat(segments(tiered).get(0).getFirstOffset()).isEqualTo(2);
   }
 
+  /** A point may have found the Raft group empty, although its upload seemed to fail. */
+  @Test
+  void aRaftGroupWhosePartitionsAreAllNewBeginsACycle() {
+    append(0, 10);
+    long before = round().getGroup().getManifest().getCycle().getNumber();
+    PartitionId next = replaceTheTopic();
+
+    round();
+
+    assertThat(segments(next)).isNotEmpty().allMatch(one -> one.getCycle().getNumber() > before);
+  }
+
+  @Test
+  void partitionsThatReplaceAllOthersDuringARoundGetNoSegmentsInItsCycle() {
+    append(0, 10);
+    long before = round().getGroup().getManifest().getCycle().getNumber();
+    RoundStep step = RoundStep.newBuilder().setRound(1).setPointNumber(world.unique()).build();
+    backup.noteOffsets(step, newest);
+    PartitionId next = replaceTheTopic();
+
+    assertThat(backup.saveEvents(step, () -> true).getMessage()).contains("during the round");
+    round();
+
+    assertThat(segments(next)).isNotEmpty().allMatch(one -> one.getCycle().getNumber() > before);
+  }
+
+  /** Returns a new partition in the same Raft group. It has an event. */
+  private PartitionId replaceTheTopic() {
+    long group = cluster.groupOf(id);
+    PartitionId next = id;
+    do {
+      cluster.delete(cluster.topicOf(next));
+      cluster.create(CreateTopic.newBuilder().setName("next").setPartitions(1));
+      next = cluster.partitions().get(0);
+    } while (cluster.groupOf(next) != group);
+    cluster.apply(next, PartitionCommand.newBuilder().setAppend(Machine.sent(1, 0, 0, 1)));
+    return next;
+  }
+
   private List<Segment> segments(PartitionId partition) {
     return cluster.reader(partition).segments().within(0, Long.MAX_VALUE, 1_000);
   }

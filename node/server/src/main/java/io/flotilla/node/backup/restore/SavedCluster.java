@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -117,6 +118,14 @@ public final class SavedCluster {
   /** Lets the next use of a manifest try its damaged parts again. */
   void retryDamage() {
     read.removeIf(raftGroup -> !index(raftGroup).damage().isEmpty());
+  }
+
+  /** The Raft groups that have had a forced recovery since an earlier point. */
+  Set<Long> recoveredSince(SavedCluster earlier) {
+    return groups.values().stream()
+        .filter(one -> one.getRecoveries() > earlier.group(one.getRaftGroup()).getRecoveries())
+        .map(PointGroup::getRaftGroup)
+        .collect(Collectors.toSet());
   }
 
   PointGroup group(long raftGroup) {

@@ -15,6 +15,7 @@ import io.flotilla.proto.state.v1.SavedLog;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -294,7 +295,7 @@ final class Standby {
         why = String.valueOf(fault.getMessage());
       }
       if (next != null && name.belongsTo(next.point().getWriters())) {
-        moveTo(job, name, point == null, next);
+        moveTo(job, name, point, next);
         return true;
       }
       // Two copies may use the same number. The last one is looked at again.
@@ -309,20 +310,28 @@ final class Standby {
     return false;
   }
 
-  /** Without the points in between, deletions cannot be told from losses, and tombstones lack. */
-  private void moveTo(RestoreJob job, PointName name, boolean unread, SavedCluster next) {
+  /**
+   * Without the points in between, deletions cannot be told from losses, and tombstones lack. They
+   * may also lack after a forced recovery: the log may have forgotten that they wait for the
+   * backup.
+   *
+   * @param point null if it could not be read
+   */
+  private void moveTo(
+      RestoreJob job, PointName name, @Nullable SavedCluster point, SavedCluster next) {
     saved = null; // Its manifests now belong to the next point, even if the move fails.
     PointName parent = PointName.parse(next.point().getParent());
     boolean newRun = next.point().getRun() != job.getPointRun();
     // A writer's point has no parent if it never learned that its first ones had arrived.
     boolean missed =
-        unread
+        point == null
             || (parent == null
                 ? next.name().writer() != name.writer()
                 : parent.number() > name.number())
             || !name.isBegunBy(next.point().getWriters());
     AlterRestore.Builder change = restorer.change().setJob(RestorePlan.at(next));
-    if (newRun || missed) {
+    Set<Long> recovered = point == null ? Set.of() : next.recoveredSince(point);
+    if (newRun || missed || !recovered.isEmpty()) {
       Map<Long, CatalogTopic> source = new HashMap<>();
       next.catalog().getTopicsList().forEach(topic -> source.put(topic.getTopicId(), topic));
       for (TopicInfo topic : target.image().restoringTopics(job.getNumber())) {
@@ -333,14 +342,20 @@ final class Standby {
                 || now.getPartitions() < topic.partitionCount()
                 || PartitionCopy.of(next, now, topic.topicId()).stream()
                     .anyMatch(PartitionCopy::isCompacted);
-        if (unsafe && topic.restoring().getStopped().isEmpty()) {
+        boolean affected =
+            newRun
+                || missed
+                || (now != null && !Collections.disjoint(now.getRaftGroupsList(), recovered));
+        if (affected && unsafe && topic.restoring().getStopped().isEmpty()) {
           change.addStoppedTopicIds(topic.topicId());
         }
       }
       change.setStopped(
           newRun
               ? "the source's backup was restarted, or its metadata was recovered"
-              : "points of the source are missing");
+              : missed
+                  ? "points of the source are missing"
+                  : "a forced recovery of the source may have lost tombstones");
     }
     target.alter(change.build());
     saved = next;

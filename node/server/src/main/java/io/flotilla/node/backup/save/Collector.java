@@ -2,6 +2,7 @@ package io.flotilla.node.backup.save;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.common.base.Suppliers;
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.backup.format.PointList;
@@ -21,6 +22,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
@@ -29,6 +31,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -174,6 +177,7 @@ public record Collector(
     BackupFolder folder = context.folder();
     Map<Long, PointGroup> kept = new HashMap<>();
     oldest.getGroupsList().forEach(one -> kept.put(one.getRaftGroup(), one));
+    Supplier<List<PointName>> later = Suppliers.memoize(() -> pointsAfter(oldestNumber));
     FlotillaException fault = null;
     Set<Long> numbers = new TreeSet<>(folder.raftGroups());
     numbers.addAll(leader.image().groups().keySet()); // Their objects may all be lost.
@@ -190,7 +194,9 @@ public record Collector(
         if (group != null && !image.backedUp(group).isEmpty()) {
           leader.collect(CollectGroup.newBuilder().setRun(context.run()).setOldest(saved).build());
         } else if (group != null || kept.containsKey(number)) {
-          new GroupCollector(folder, readers).delete(saved, LongStream.builder());
+          int recoveries =
+              group != null ? group.recoveries() : lastSaved(saved, later.get()).getRecoveries();
+          new GroupCollector(folder, readers).delete(saved, recoveries, LongStream.builder());
         } else if (number < oldest.getNextRaftGroup()) {
           deleteBelow(folder, ObjectNames.group(number), Long.MAX_VALUE, name -> true);
         } else if (number >= image.nextGroup() && image.backup().getAcceptedBelow() > 0) {
@@ -207,6 +213,31 @@ public record Collector(
       throw fault;
     }
     doneNanos.clear();
+  }
+
+  /** A deleted Raft group in the last point that has it. A binary search, after the oldest one. */
+  private PointGroup lastSaved(PointGroup oldest, List<PointName> points) {
+    PointGroup last = oldest;
+    for (int low = 0, high = points.size(); low < high; ) {
+      int middle = (low + high) >>> 1;
+      Optional<PointGroup> found =
+          context.folder().point(points.get(middle)).getGroupsList().stream()
+              .filter(one -> one.getRaftGroup() == oldest.getRaftGroup())
+              .findAny();
+      if (found.isPresent()) {
+        last = found.get();
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return last;
+  }
+
+  private List<PointName> pointsAfter(long number) {
+    List<PointName> points = new ArrayList<>();
+    context.folder().points(number + 1, (point, modified) -> points.add(point));
+    return points;
   }
 
   /** Deletes catalogs, or objects of cycles, whose number is below a limit. Keeps other files. */

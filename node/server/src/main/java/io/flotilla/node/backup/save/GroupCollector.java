@@ -41,10 +41,7 @@ public record GroupCollector(BackupFolder folder, Executor readers) {
     LongStream.Builder listed = LongStream.builder();
     visit(group, log, (id, one) -> listed.add(hash(ObjectNames.segment(group.group(), id, one))));
     log.commit(List.of()); // The rows were those of the leader, and not of a replica that left.
-    // After a forced recovery, later points may list segments that the oldest one had dropped.
-    if (group.recoveries() == oldest.getRecoveries()) {
-      delete(oldest, listed);
-    }
+    delete(oldest, group.recoveries(), listed);
   }
 
   /** Millions of names would fill the heap. A collision only keeps an object for longer. */
@@ -71,10 +68,12 @@ public record GroupCollector(BackupFolder folder, Executor readers) {
   /**
    * Deletes the cycles before that of the oldest kept point. Keeps their segments that it lists.
    *
+   * @param recoveries the Raft group's forced recoveries until now
    * @param listed the hashes of further segments to keep
    */
-  void delete(PointGroup oldest, LongStream.Builder listed) {
-    if (!oldest.hasManifest()) {
+  void delete(PointGroup oldest, int recoveries, LongStream.Builder listed) {
+    // After a forced recovery, later points may list segments that the oldest one had dropped.
+    if (!oldest.hasManifest() || recoveries != oldest.getRecoveries()) {
       return;
     }
     long number = oldest.getRaftGroup();

@@ -476,7 +476,12 @@ final class PartitionBackup {
     if (!isScheduleListed(next, state, least)) {
       return ManifestEntry.newBuilder();
     }
-    long end = Math.max(Math.max(next, state.getBackup().getSavedOffset()), reader.firstKept());
+    long end = Math.max(next, state.getBackup().getSavedOffset());
+    if (end < state.getLogStartOffset()) {
+      // Fails if the first batch is missing. A standby that ended within that would skip its rest.
+      var unused = reader.read(state.getLogStartOffset(), LogBounds.of(state).end(), 1);
+      end = Math.max(end, reader.firstKept());
+    }
     long start = Math.min(state.getLogStartOffset(), end);
     ManifestEntry.Builder entry = bounds(reader, state, start, end, least.getSchedule().getMark());
     entry.getLogBuilder().setStoredBytes(state.getBackup().getSegmentBytes());

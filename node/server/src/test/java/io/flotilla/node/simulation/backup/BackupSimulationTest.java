@@ -34,6 +34,12 @@ class BackupSimulationTest {
     BackupSimulation.run(2_000_700, null);
   }
 
+  /** With this seed, a replica lacks the batch with the log start while the partition lags. */
+  @Test
+  void noPointEndsWithinABatch() {
+    BackupSimulation.run(4_002_478, null);
+  }
+
   @Test
   void everyRestoreAndPromotionHasTheTransactionsOfOneInstant() {
     Seeds.some(SEEDS / 4).forEach(seed -> BankSimulation.run(seed, null));

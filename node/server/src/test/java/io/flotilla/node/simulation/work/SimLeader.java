@@ -78,6 +78,13 @@ final class SimLeader {
     }
   }
 
+  /** An operator's command was applied. */
+  void wake() {
+    if (running != null) {
+      running.stepSoon();
+    }
+  }
+
   void depose() {
     staleRows = partition.store().snapshot();
     world.after(world.random.nextInt(1_500), this::stop);

@@ -219,6 +219,7 @@ final class SimPartition {
       }
       ledger.resolved(command.build());
       audit();
+      leader.wake();
     }
   }
 

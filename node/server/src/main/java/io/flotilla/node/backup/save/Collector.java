@@ -2,7 +2,6 @@ package io.flotilla.node.backup.save;
 
 import static java.util.Objects.requireNonNull;
 
-import com.google.common.base.Suppliers;
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.backup.format.PointList;
@@ -31,7 +30,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -177,7 +175,6 @@ public record Collector(
     BackupFolder folder = context.folder();
     Map<Long, PointGroup> kept = new HashMap<>();
     oldest.getGroupsList().forEach(one -> kept.put(one.getRaftGroup(), one));
-    Supplier<List<PointName>> later = Suppliers.memoize(() -> pointsAfter(oldestNumber));
     FlotillaException fault = null;
     Set<Long> numbers = new TreeSet<>(folder.raftGroups());
     numbers.addAll(leader.image().groups().keySet()); // Their objects may all be lost.
@@ -195,7 +192,7 @@ public record Collector(
           leader.collect(CollectGroup.newBuilder().setRun(context.run()).setOldest(saved).build());
         } else if (group != null || kept.containsKey(number)) {
           int recoveries =
-              group != null ? group.recoveries() : lastSaved(saved, later.get()).getRecoveries();
+              group != null ? group.recoveries() : lastSaved(saved, oldestNumber).getRecoveries();
           new GroupCollector(folder, readers).delete(saved, recoveries, LongStream.builder());
         } else if (number < oldest.getNextRaftGroup()) {
           deleteBelow(folder, ObjectNames.group(number), Long.MAX_VALUE, name -> true);
@@ -215,13 +212,18 @@ public record Collector(
     doneNanos.clear();
   }
 
-  /** A deleted Raft group in the last point that has it. A binary search, after the oldest one. */
-  private PointGroup lastSaved(PointGroup oldest, List<PointName> points) {
+  /** A deleted Raft group in the last point that has it. A binary search by the points' numbers. */
+  private PointGroup lastSaved(PointGroup oldest, long oldestNumber) {
     PointGroup last = oldest;
-    for (int low = 0, high = points.size(); low < high; ) {
-      int middle = (low + high) >>> 1;
+    long low = oldestNumber + 1;
+    long high =
+        leader.writers().getWritersList().stream()
+            .mapToLong(one -> one.getLastNumber() + 1)
+            .reduce(low, Math::max);
+    while (low < high) {
+      long middle = (low + high) >>> 1;
       Optional<PointGroup> found =
-          context.folder().point(points.get(middle)).getGroupsList().stream()
+          firstIntactPoint(middle).getGroupsList().stream()
               .filter(one -> one.getRaftGroup() == oldest.getRaftGroup())
               .findAny();
       if (found.isPresent()) {
@@ -234,10 +236,27 @@ public record Collector(
     return last;
   }
 
-  private List<PointName> pointsAfter(long number) {
-    List<PointName> points = new ArrayList<>();
-    context.folder().points(number + 1, (point, modified) -> points.add(point));
-    return points;
+  /**
+   * Empty if there is none. A damaged point cannot be restored, and must not stop the collector.
+   */
+  private Point firstIntactPoint(long fromNumber) {
+    AtomicReference<Point> first = new AtomicReference<>(Point.getDefaultInstance());
+    context
+        .folder()
+        .points(
+            fromNumber,
+            (name, modified) -> {
+              try {
+                first.set(context.folder().point(name));
+                return false;
+              } catch (FlotillaException why) {
+                if (!BackupFolder.isDamage(why)) {
+                  throw why;
+                }
+                return true;
+              }
+            });
+    return requireNonNull(first.get());
   }
 
   /** Deletes catalogs, or objects of cycles, whose number is below a limit. Keeps other files. */

@@ -3,6 +3,8 @@ package io.flotilla.node.simulation.backup;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.backup.format.PointName;
 import io.flotilla.node.core.log.Machine;
 import io.flotilla.node.model.PartitionId;
@@ -40,8 +42,10 @@ class RecoveredSourceTest {
     world.nowMs += 2 * KEEP_MS;
     recover(id, cluster.log(id).size() - entries);
     PointName recovered = round();
+    PointName damaged = round();
     cluster.delete(cluster.topicOf(id));
     round();
+    world.objects.put(World.CLUSTER_ID + "/" + ObjectNames.point(damaged), ByteString.EMPTY);
 
     assertThat(source.director().collect()).isEmpty();
 

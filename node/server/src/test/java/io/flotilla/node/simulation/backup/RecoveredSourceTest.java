@@ -56,7 +56,7 @@ class RecoveredSourceTest {
   }
 
   @Test
-  void aStandbyStopsOnlyTheCompactedTopicsOfTheRecoveredRaftGroups() {
+  void aStandbyStopsOnlyTheCompactedTopicsOfRecoveredRaftGroupsUntilTheyAreDeleted() {
     PartitionId compacted = create("recovered", Cleanup.CLEANUP_COMPACT, true);
     PartitionId plain = create("plain", Cleanup.CLEANUP_DELETE, true);
     create("untouched", Cleanup.CLEANUP_COMPACT, true);
@@ -71,6 +71,11 @@ class RecoveredSourceTest {
     assertThat(standby.stopped()).hasSize(1);
     assertThat(standby.image().existingTopic("recovered", 0).restoring().getStopped())
         .contains("tombstones");
+
+    standby.cluster.delete(standby.image().existingTopic("recovered", 0));
+    assertThat(standby.step()).isNull();
+    assertThat(standby.stopped()).isEmpty();
+    assertThat(standby.image().existingTopic("recovered", 0).restoring().getReadable()).isTrue();
   }
 
   /** Creates a topic with one partition and some events. */

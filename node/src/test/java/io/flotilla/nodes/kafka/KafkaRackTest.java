@@ -15,6 +15,8 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -43,6 +45,20 @@ class KafkaRackTest {
               near = leader % 3 + 1;
               return read(leader, 0).preferredReadReplica() == near;
             });
+    // A consumer does not go to a replica that its metadata lacks, or shows as offline.
+    await().atMost(Duration.ofSeconds(30)).until(() -> isOnline(1) && isOnline(2) && isOnline(3));
+  }
+
+  /** Whether a node tells its clients that they can read from the near one. */
+  private boolean isOnline(int asked) throws IOException {
+    try (RawClient client = new RawClient(cluster.port(asked))) {
+      var all = new MetadataRequestData().setTopics(null);
+      MetadataResponseData metadata = client.call(12, all, MetadataResponseData.class);
+      var topic = metadata.topics().find("orders");
+      return metadata.brokers().find(near) != null
+          && topic != null
+          && topic.partitions().get(0).isrNodes().contains(near);
+    }
   }
 
   @AfterEach

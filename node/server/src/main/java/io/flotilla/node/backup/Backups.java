@@ -131,7 +131,7 @@ public final class Backups implements AutoCloseable {
     } else if (now != null && !settings(backup).equals(settings(seen))) {
       now.wakeCollector();
     }
-    closings.reopenAbandoned(leadership); // Also in a copy with a new id, which has no backup.
+    closings.reopenAbandoned(); // Also in a copy with a new id, which has no backup.
     if (leadership != null && backup.getLossUnixMs() > seen.getLossUnixMs() && seen.getRun() != 0) {
       LOG.warn(
           "the backup has lost an object: {}", backup.getLoss().lines().findFirst().orElse(""));

@@ -1,6 +1,7 @@
 package io.flotilla.node.backup;
 
 import io.flotilla.node.backup.save.Rounds;
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.SaveTopics;
 import io.flotilla.proto.state.v1.AlterBackup;
 import io.flotilla.proto.state.v1.ClosedTopics;
@@ -40,6 +41,10 @@ final class TopicClosings {
     if (task.getClosingId() == 0) {
       return now.apply(ids, max);
     }
+    // A new leader must note the inherited closings first, or it takes this one for one of them.
+    if (!reopenAbandoned()) {
+      throw FlotillaException.notLeader("this node does not lead the metadata", null);
+    }
     ClosedTopics closed =
         ClosedTopics.newBuilder()
             .setId(task.getClosingId())
@@ -57,10 +62,15 @@ final class TopicClosings {
                         }));
   }
 
-  /** Opens topics whose deletion has not followed. The next call repeats a change that fails. */
-  synchronized void reopenAbandoned(BackupNode.@Nullable Leadership leadership) {
+  /**
+   * Opens topics whose deletion has not followed. The next call repeats a change that fails.
+   *
+   * @return whether this node leads the metadata; if not, nothing is done
+   */
+  synchronized boolean reopenAbandoned() {
+    BackupNode.Leadership leadership = node.metadataLeadership();
     if (leadership == null) {
-      return;
+      return false;
     }
     List<ClosedTopics> closed = node.image().backup().getClosedList();
     inherited = leadership.equals(seen) ? inherited : closed;
@@ -78,6 +88,7 @@ final class TopicClosings {
             some -> {
               var unused = commit(AlterBackup.newBuilder().setReopen(some));
             });
+    return true;
   }
 
   private CompletableFuture<Void> commit(AlterBackup.Builder change) {

@@ -140,6 +140,26 @@ class BucketFaultsTest {
     assertThat(target.events("orders", 0)).isEqualTo(source.events("orders", 0));
   }
 
+  @Test
+  void aRestoreThatAcceptsGapsDoesNotFailByAnAttemptThatBeganBefore() throws IOException {
+    source.publishLarge("orders", SEGMENT);
+    source.now();
+    source.stop();
+    for (Path segment : files(url, "s-")) {
+      Files.delete(segment);
+    }
+    bucket.delay(
+        (kind, name) -> kind == FaultyBucket.Kind.GET && name.contains("/s-"),
+        Duration.ofMillis(500));
+    target.backup().restoreCluster(BackedCluster.clusterAt(url).build());
+    eventually(bucket::waiting, reads -> reads > 0);
+
+    var partial = target.restore(BackedCluster.clusterAt(url).setPartial(true));
+
+    assertThat(partial.getState()).as(partial.getObstacle()).isEqualTo(RESTORE_STATE_DONE);
+    assertThat(partial.getGapsList()).isNotEmpty();
+  }
+
   /** Trap 1: an upload or a deletion whose outcome is unknown. */
   @Test
   void lostAnswersOfTheBucketLoseNoObjectThatIsNeeded() throws IOException {

@@ -9,6 +9,7 @@ import io.flotilla.task.TaskThread;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,13 +29,17 @@ final class RunningRestore implements AutoCloseable {
           ErrorReason.ERROR_REASON_DISK_FULL,
           ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION);
 
+  /** A step's fault, and the number of calls of {@link #retry} before that step began. */
+  private record Failure(FlotillaException why, long retries) {}
+
   final Restorer restorer;
 
   private final RestoreJob job;
   private final Semaphore permits;
   private final TaskThread thread =
       new TaskThread("flotilla-restore", "a restore failed; retrying");
-  private volatile @Nullable FlotillaException obstacle;
+  private final AtomicLong retries = new AtomicLong();
+  private volatile @Nullable Failure failure;
 
   /** The step in progress then fails, which is no obstacle. */
   private volatile boolean closed;
@@ -57,9 +62,10 @@ final class RunningRestore implements AutoCloseable {
     thread.execute(this::step);
   }
 
-  /** Why the last step has failed; null if it has not. */
+  /** Why the last step has failed; null if it has not, or if it began before the last retry. */
   @Nullable FlotillaException obstacle() {
-    return obstacle;
+    Failure last = failure;
+    return last != null && last.retries() == retries.get() ? last.why() : null;
   }
 
   static boolean needsOperator(FlotillaException why) {
@@ -69,18 +75,20 @@ final class RunningRestore implements AutoCloseable {
   private void step() {
     cancelNext.run();
     Duration pause = Duration.ofMillis(retryMs);
+    long retried = retries.get();
     if (!permits.tryAcquire()) {
-      obstacle = FlotillaException.throttled("it waits for earlier restores", pause);
+      failure =
+          new Failure(FlotillaException.throttled("it waits for earlier restores", pause), retried);
     } else {
       try {
         // Otherwise a long import would show a fault that has passed.
-        obstacle =
-            job.getFollow() || (obstacle != null && needsOperator(obstacle)) ? obstacle : null;
+        Failure last = failure;
+        failure = job.getFollow() || (last != null && needsOperator(last.why())) ? last : null;
         pause = restorer.step();
-        obstacle = null;
+        failure = null;
         retryMs = RETRY_MS_MIN;
       } catch (RuntimeException e) {
-        failed(BackupPeers.rejection(e));
+        failed(BackupPeers.rejection(e), retried);
       } finally {
         permits.release();
       }
@@ -88,18 +96,18 @@ final class RunningRestore implements AutoCloseable {
     cancelNext = thread.after(pause, this::step);
   }
 
-  private void failed(FlotillaException why) {
+  private void failed(FlotillaException why, long retried) {
     if (!closed && retryMs == RETRY_MS_MIN) {
       LOG.warn("{} waits: {}", RestoreStatus.id(job.getNumber()), why.getMessage());
     }
-    obstacle = why;
+    failure = new Failure(why, retried);
     boolean rare = needsOperator(why) && !job.getFollow();
     retryMs = Math.min(2 * retryMs, rare ? RETRY_MS_MAX : STANDBY_RETRY_MS_MAX);
   }
 
-  /** Forgets the last failure, because the restore has changed. */
+  /** Forgets the last failure, and that of a step in progress, because the restore has changed. */
   void retry() {
-    obstacle = null;
+    retries.incrementAndGet();
     wake();
   }
 

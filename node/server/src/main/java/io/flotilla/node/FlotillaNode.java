@@ -375,7 +375,7 @@ public final class FlotillaNode implements AutoCloseable {
     images.listen(lost::metadataChanged);
     images.listen(backups::metadataChanged);
     security.start();
-    diskGuard.start(raft.logPurge()::extraBytes);
+    diskGuard.start(raft.logPurge()::extraBytes, store::bytesSinceFlush);
     listeners.start();
     broker.start();
     web.start();

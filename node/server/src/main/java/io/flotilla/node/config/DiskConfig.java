@@ -20,9 +20,9 @@ import java.util.List;
  * @param rejectFreeBytesMin Lower limit of that share in bytes, but at most an eighth of the disk.
  *     It leaves space for data that a node still holds in memory or in flight. Default 256 MiB.
  *     Raise it on small disks with a high write rate.
- * @param reserveBytes Size of a reserve file. The file is deleted when less than this is free, so
- *     that the node can still flush, purge and delete. At most a sixteenth of the disk. 0 = no such
- *     file. Default 64 MiB. Lower it on very small disks only.
+ * @param reserveBytes Size of a reserve file. The file is deleted when the next flush would leave
+ *     less than this free, so that the node can still flush, purge and delete. At most a sixteenth
+ *     of the disk. 0 = no such file. Default 64 MiB. Lower it on very small disks only.
  */
 public record DiskConfig(
     int warnFreePercent,
@@ -55,7 +55,7 @@ public record DiskConfig(
     return rejectBelow(totalBytes) / 2 * 3;
   }
 
-  /** The reserve file's size for a disk of this size. It is deleted when less than that is free. */
+  /** The reserve file's size for a disk of this size. */
   public long reserve(long totalBytes) {
     return Math.min(reserveBytes, totalBytes / 16);
   }

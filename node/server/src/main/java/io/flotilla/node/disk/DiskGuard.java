@@ -35,6 +35,7 @@ public final class DiskGuard implements AutoCloseable {
       new TaskThread("flotilla-disk", "could not check disk space; keeping the last state");
   private volatile DiskStatus status;
   private LongSupplier keptLogBytes = () -> 0;
+  private LongSupplier unflushedBytes = () -> 0;
 
   /**
    * Checks the disk once before it returns, and deletes the reserve file if startup needs the
@@ -56,9 +57,15 @@ public final class DiskGuard implements AutoCloseable {
     }
   }
 
-  /** Starts polling, also for {@link DiskStatus#keptLogBytes}. */
-  public void start(LongSupplier keptLog) {
+  /**
+   * Starts polling.
+   *
+   * @param keptLog gives {@link DiskStatus#keptLogBytes}
+   * @param unflushed gives the bytes that the store has yet to write to the disk
+   */
+  public void start(LongSupplier keptLog, LongSupplier unflushed) {
     keptLogBytes = keptLog;
+    unflushedBytes = unflushed;
     thread.repeat(Duration.ZERO, CHECK_INTERVAL, this::check);
   }
 
@@ -88,6 +95,7 @@ public final class DiskGuard implements AutoCloseable {
   /** The status of the folder with the least headroom. */
   private DiskStatus tightest(DiskLevel before) throws IOException {
     DiskStatus worst = null;
+    long unflushed = unflushedBytes.getAsLong();
     for (Path folder : folders) {
       if (Files.exists(folder)) {
         FileStore disk = disks.get(folder);
@@ -95,7 +103,8 @@ public final class DiskGuard implements AutoCloseable {
           disk = Files.getFileStore(folder); // Reads the mount table.
           disks.put(folder, disk);
         }
-        DiskStatus one = DiskStatus.of(config, before, disk.getUsableSpace(), disk.getTotalSpace());
+        DiskStatus one =
+            DiskStatus.of(config, before, disk.getUsableSpace(), disk.getTotalSpace(), unflushed);
         if (worst == null || spare(one) < spare(worst)) {
           worst = one;
         }
@@ -120,12 +129,16 @@ public final class DiskGuard implements AutoCloseable {
       case NORMAL -> LOG.info("disk usage is normal again: {}", status);
       case WARN -> LOG.warn("disk usage is high: {}", status);
       case FULL ->
-          LOG.error("disk is full: publishing is refused until space is freed: {}", status);
+          LOG.error(
+              "disk is full: publishing is refused until space is freed: {} unflushedBytes={}",
+              status,
+              unflushedBytes.getAsLong());
     }
   }
 
   private void releaseIfNeeded() throws IOException {
-    if (reserve.size() > 0 && status.freeBytes() < config.reserve(status.totalBytes())) {
+    long afterFlush = status.freeBytes() - unflushedBytes.getAsLong();
+    if (reserve.size() > 0 && afterFlush < config.reserve(status.totalBytes())) {
       long bytes = reserve.size();
       reserve.release();
       LOG.warn("disk reserve released bytes={}: {}", bytes, status);

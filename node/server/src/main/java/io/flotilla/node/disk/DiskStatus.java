@@ -42,11 +42,17 @@ public record DiskStatus(
     return free < rejectBelow / 2 * 3 && free - 2 * missingBytes < rejectBelow / 2;
   }
 
-  /** Maps free disk space to a state, with hysteresis, so that a disk at a limit does not flap. */
-  static DiskStatus of(DiskConfig config, DiskLevel before, long free, long total) {
+  /**
+   * Maps free disk space to a state, with hysteresis, so that a disk at a limit does not flap.
+   *
+   * @param unflushed what the store has yet to write. A flush without space would stop the node, so
+   *     this may use only half of the margin. The rest of it counts as written
+   */
+  static DiskStatus of(DiskConfig config, DiskLevel before, long free, long total, long unflushed) {
     long reject = config.rejectBelow(total);
     long accept = config.acceptFrom(total);
-    if (free < (before == DiskLevel.FULL ? accept : reject)) {
+    long excess = Math.max(0, unflushed - reject / 2);
+    if (Math.max(0, free - excess) < (before == DiskLevel.FULL ? accept : reject)) {
       return new DiskStatus(DiskLevel.FULL, free, total, accept);
     }
     long warn = config.warnBelow(total);

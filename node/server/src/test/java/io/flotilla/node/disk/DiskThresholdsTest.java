@@ -4,9 +4,15 @@ import static io.flotilla.node.disk.DiskLevel.FULL;
 import static io.flotilla.node.disk.DiskLevel.NORMAL;
 import static io.flotilla.node.disk.DiskLevel.WARN;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.flotilla.node.config.DiskConfig;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class DiskThresholdsTest {
 
@@ -48,9 +54,9 @@ class DiskThresholdsTest {
   /** Use case: a publish is rejected because a disk is full. */
   @Test
   void theThresholdThatAppliesIsNamed() {
-    DiskStatus filling = DiskStatus.of(CONFIG, WARN, 60 * MIB, 400 * MIB);
+    DiskStatus filling = DiskStatus.of(CONFIG, WARN, 60 * MIB, 400 * MIB, 0);
     assertThat(filling).hasToString("60 MiB of 400 MiB free (writes are refused below 50 MiB)");
-    DiskStatus full = DiskStatus.of(CONFIG, FULL, 60 * MIB, 400 * MIB);
+    DiskStatus full = DiskStatus.of(CONFIG, FULL, 60 * MIB, 400 * MIB, 0);
     assertThat(full).hasToString("60 MiB of 400 MiB free (writes are accepted again at 75 MiB)");
   }
 
@@ -63,13 +69,36 @@ class DiskThresholdsTest {
   }
 
   @Test
+  void unflushedBytesMayUseOnlyHalfOfTheMargin() {
+    assertThat(DiskStatus.of(CONFIG, WARN, 50 * MIB, 400 * MIB, 25 * MIB).state()).isEqualTo(WARN);
+    assertThat(DiskStatus.of(CONFIG, WARN, 50 * MIB, 400 * MIB, 26 * MIB).state()).isEqualTo(FULL);
+    assertThat(DiskStatus.of(CONFIG, FULL, 90 * MIB, 400 * MIB, 60 * MIB).state()).isEqualTo(FULL);
+    assertThat(DiskStatus.of(CONFIG, FULL, 90 * MIB, 400 * MIB, 0).state()).isEqualTo(NORMAL);
+  }
+
+  @Test
+  void aFlushThatWouldNotFitStopsWritesAndReleasesTheReserve(@TempDir Path dir) {
+    Path reserve = dir.resolve("disk-reserve");
+    AtomicLong unflushed = new AtomicLong();
+    try (DiskGuard guard = new DiskGuard(new DiskConfig(0, 0, 0, MIB, MIB, MIB), dir, List.of())) {
+      guard.start(() -> 0, unflushed::get);
+      await().until(() -> Files.exists(reserve));
+
+      unflushed.set(guard.status().totalBytes());
+
+      await().until(() -> Files.notExists(reserve));
+      assertThat(guard.status().state()).isEqualTo(FULL);
+    }
+  }
+
+  @Test
   void zeroSwitchesTheGuardOff() {
     DiskConfig off = new DiskConfig(0, 0, 0, 0, 0, 0);
-    assertThat(DiskStatus.of(off, NORMAL, 0, 400 * MIB).state()).isEqualTo(NORMAL);
+    assertThat(DiskStatus.of(off, NORMAL, 0, 400 * MIB, MIB).state()).isEqualTo(NORMAL);
     assertThat(off.validate()).isEmpty();
   }
 
   private static DiskLevel state(DiskLevel before, long freeMib) {
-    return DiskStatus.of(CONFIG, before, freeMib * MIB, 400 * MIB).state();
+    return DiskStatus.of(CONFIG, before, freeMib * MIB, 400 * MIB, 0).state();
   }
 }

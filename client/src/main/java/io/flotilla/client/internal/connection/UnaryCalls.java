@@ -7,6 +7,7 @@ import io.flotilla.client.ServerAttempt.Reached;
 import io.flotilla.client.internal.common.Deadlines;
 import io.flotilla.proto.types.v1.Retry;
 import io.grpc.Channel;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.AbstractStub;
 import java.time.Duration;
@@ -78,10 +79,13 @@ public final class UnaryCalls {
         S at = stub.apply(channels.to(ServerRoute.proxied(server)));
         return request.apply(at.withDeadlineAfter(nanos, TimeUnit.NANOSECONDS));
       } catch (StatusRuntimeException e) {
-        if (before != null && CallErrors.neverStarted(e.getStatus())) {
+        CallError error = CallErrors.read(e);
+        // An unanswered change may have happened, which the previous error would deny.
+        boolean lastRead = repeat == Repeat.READ && nanos < ATTEMPT_MAX.toNanos();
+        if (before != null
+            && (CallErrors.neverStarted(e.getStatus()) || (lastRead && hides(error, before)))) {
           throw exhausted(before, attempts, repeat, timeout); // Report the previous error.
         }
-        CallError error = CallErrors.read(e);
         before = error;
         failures++;
         attempts.put(
@@ -104,6 +108,13 @@ public final class UnaryCalls {
         }
       }
     }
+  }
+
+  /** Whether a mere timeout follows an answer that said what is wrong. */
+  private static boolean hides(CallError error, CallError before) {
+    return error.code() == Status.Code.DEADLINE_EXCEEDED
+        && error.reached() != Reached.GRPC_ANSWERED
+        && before.reached() == Reached.GRPC_ANSWERED;
   }
 
   private static long attemptNanos(long left, Repeat repeat) {

@@ -38,6 +38,12 @@ class ReplayTest {
   private static final long MISSED = (long) ENTRIES * ENTRY_BYTES;
   private static final int IN_FLIGHT = 100;
 
+  /**
+   * A follower accepts 3 requests of 256 entries without applying them. During a slow sync, it also
+   * accepts the 16 that a leader sends without waiting for a reply.
+   */
+  private static final int UNAPPLIED_MAX = 5_000;
+
   @TempDir Path folder;
 
   @Test
@@ -68,7 +74,7 @@ class ReplayTest {
   void aNodeThatHasNotAppliedItsReplayDoesNotCountAsCaughtUp() throws Exception {
     try (RaftNodes nodes = new RaftNodes(folder, 3, RaftConfig.defaults(), Duration.ZERO)) {
       int away = stopFollower(nodes);
-      append(nodes, 3_000, 1);
+      append(nodes, 10_000, 1);
       Replica leader = Objects.requireNonNull(nodes.node(nodes.leader()).host.replica(GROUP));
       Node back = nodes.open(away, "aa");
 
@@ -77,7 +83,7 @@ class ReplayTest {
         await()
             .during(Duration.ofSeconds(1))
             .atMost(SOON)
-            .until(() -> back.log().getNextIndex() < back.counted() + 1_000);
+            .until(() -> back.log().getNextIndex() < back.counted() + UNAPPLIED_MAX);
       }
 
       await().atMost(SOON).until(() -> leader.isCaughtUp(away + ".aa"));

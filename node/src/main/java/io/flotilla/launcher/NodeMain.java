@@ -13,6 +13,7 @@ import io.flotilla.node.HostNames;
 import io.flotilla.node.Joining;
 import io.flotilla.node.RemovedNodeException;
 import io.flotilla.node.UnusedMemory;
+import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.config.ConfigException;
 import io.flotilla.node.config.ConfigLoader;
 import io.flotilla.node.config.NodeConfig;
@@ -194,6 +195,7 @@ public final class NodeMain {
    * Synchronized so that only one error is logged; later callers block until the process ends.
    */
   private static synchronized void halt(String what, Throwable cause) {
+    StatusMapper.processHalts();
     silenceOtherLoggers();
     LOG.error("node stops immediately: {}", what, cause);
     LOG.error(

@@ -46,7 +46,14 @@ public final class StatusMapper {
    */
   private static final int MESSAGE_BYTES_MAX = 1_000;
 
+  private static volatile boolean halting;
+
   private StatusMapper() {}
+
+  /** Call it when the process is about to halt after a fatal error, such as a failed disk. */
+  public static void processHalts() {
+    halting = true;
+  }
 
   /** Converts an error to the status that fails a unary call or an entire stream. */
   public static StatusRuntimeException toStatus(FlotillaException rejection) {
@@ -143,6 +150,16 @@ public final class StatusMapper {
     }
     if (cause instanceof StatusRuntimeException || cause instanceof StatusException) {
       return fromPeer(cause);
+    }
+    return unexpected(cause, halting);
+  }
+
+  /** In a process that halts, the call has met the fatal error. Another node will serve it. */
+  static FlotillaException unexpected(Throwable cause, boolean halts) {
+    if (halts) {
+      return new FlotillaException(
+          ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN,
+          "the node stops after a fatal error; a write may have happened");
     }
     String id = "%08x".formatted(ThreadLocalRandom.current().nextInt());
     LOG.error("call failed with an internal error fault={}", id, cause);

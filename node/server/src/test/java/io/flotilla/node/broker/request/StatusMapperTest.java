@@ -93,6 +93,14 @@ class StatusMapperTest {
     assertThat(shown.metadata()).containsKey("fault");
   }
 
+  @Test
+  void aNodeThatHaltsLetsItsCallersRetry() {
+    FlotillaException shown = StatusMapper.unexpected(new IllegalStateException("secret"), true);
+
+    assertThat(shown.reason()).isEqualTo(ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN);
+    assertThat(shown.getMessage()).doesNotContain("secret", "fault=");
+  }
+
   /**
    * Clients accept 8 KiB of trailers. These hold the text twice, once with three bytes for each
    * non-ASCII byte. Reported case: get an error whose text is longer than the 8 KiB of trailers

@@ -169,13 +169,24 @@ public final class FullLoad implements AutoCloseable {
    * replica was read would appear to be missing from it.
    */
   public void breakOff() {
-    stopWriting();
+    for (Client client : others) {
+      try {
+        client.stop();
+      } catch (AssertionError e) { // Without the dump, all events would be reported as lost.
+        System.out.println("  " + e.getMessage());
+      }
+    }
+    stopWorkloads();
     dump();
   }
 
   /** Stops all writers of the topic. May be called again. */
   public void stopWriting() {
     others.forEach(Client::stop);
+    stopWorkloads();
+  }
+
+  private void stopWorkloads() {
     workload.stopWriting();
     kafka.ifPresent(KafkaWorkload::stopWriting);
   }

@@ -156,9 +156,9 @@ class LongOutageTest {
     publish(280);
     cluster.awaitCaughtUp();
     cluster.terminate(AWAY);
-    for (int step = 0; step < 6; step++) {
+    for (int step = 0; step < 12; step++) {
       List.of(1, 2).forEach(node -> awaitFree(node, 100));
-      publish(20);
+      publish(10); // For a moment it is in both the log and the store, and 60 MiB must stay free.
     }
     awaitPurged();
     long before = received();

@@ -58,7 +58,9 @@ class OldDisksTest {
     Path snapshot = Volumes.snapshot(nodes.node(2));
     nodes.kill(3);
     List<String> lost = nodes.publish(1, TOPIC, "lost", 1_000);
+    long before = recordedMetadataCommit(1);
     nodes.at(1, "topic create later --partitions 1 --replicas 1");
+    Await.until("node 1 has recorded that commit", SOON, () -> recordedMetadataCommit(1) > before);
     nodes.kill(1, 2);
     Volumes.restore(snapshot, nodes.node(2));
     nodes.start(2, 3);
@@ -77,8 +79,13 @@ class OldDisksTest {
     }
     assertThat(run("", "cluster health -s " + nodes.server(2)).out())
         .contains("not healthy", "another history", "up to offset 1009");
-    assertThat(run("", "get orders-0@10 --timeout 1s -s " + nodes.server(1)).err())
-        .contains("diverged");
+    String get = "get orders-0@10 --timeout 1s -s " + nodes.server(1);
+    assertThat(run("", get).out()).as("it may still forward the read").doesNotContain("lost");
+    Await.until(
+        "the metadata's leader has reached node 1, too",
+        SOON,
+        () -> log(1).contains("has diverged, and stops; run flotilla doctor raftGroup=1:"));
+    assertThat(run("", get).err()).contains("diverged");
 
     String data = " --data " + nodes.node(1).data();
     String saved = done("", "node export orders --from offset:10 -o ndjson" + data);
@@ -126,6 +133,19 @@ class OldDisksTest {
 
       changesStayIn(copies);
     }
+  }
+
+  /** The metadata's commit index that the node would know after a kill. It lags by 50 ms. */
+  private long recordedMetadataCommit(int id) {
+    Path file = nodes.node(id).data().resolve("raft/durable-index.unsynced");
+    return Await.value(
+        "node " + id + " has a commit index",
+        SOON,
+        () ->
+            Files.readAllLines(file).stream()
+                .filter(row -> row.startsWith("1 "))
+                .map(row -> Long.parseLong(row.split(" ", -1)[3]))
+                .findFirst());
   }
 
   private Deployment copyOf(int... ids) {

@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The only place that converts errors to gRPC statuses or {@code Failure} messages, and statuses
  * from other nodes back to errors, without loss. An unexpected exception is logged under a short id
- * and returned as INTERNAL with that id. The caller sees no other detail. Stateless.
+ * and returned as INTERNAL with that id. The caller sees no other detail. While the process halts,
+ * it is OUTCOME_UNKNOWN instead. Thread-safe.
  */
 public final class StatusMapper {
 

@@ -27,6 +27,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +54,9 @@ public final class KafkaTransfers implements AutoCloseable {
   private final ConsumerGroupMetadata group;
   private @Nullable KafkaProducer<String, String> producer;
   private int late;
+
+  /** The old protocol's abort succeeds after a timeout, but does not tell the raised epoch. */
+  private boolean mayHaveOldEpoch;
 
   public KafkaTransfers(String servers, Bank bank, Protocol protocol, Duration timeout) {
     this.bank = bank;
@@ -94,6 +98,8 @@ public final class KafkaTransfers implements AutoCloseable {
     Stopwatch age = Stopwatch.createStarted();
     boolean lateInit =
         proxy.isUnanswered(ApiKeys.INIT_PRODUCER_ID); // It would fence its own producer.
+    boolean oldEpoch = mayHaveOldEpoch;
+    mayHaveOldEpoch = false;
     Set<Risk> risks = EnumSet.noneOf(Risk.class);
     risks.addAll(Maps.filterKeys(RISKS, proxy::isUnanswered).values());
     List<Seen> written = new ArrayList<>();
@@ -120,19 +126,28 @@ public final class KafkaTransfers implements AutoCloseable {
           commitNanos = System.nanoTime();
           current.commitTransaction();
         }
-        case ABORT -> current.abortTransaction();
+        case ABORT -> {
+          current.abortTransaction();
+          mayHaveOldEpoch = transfer.protocol() == Protocol.KAFKA_OLD && mayHaveTimedOut(age);
+        }
         case ABANDON -> dropProducer();
       }
       Outcome outcome = transfer.plan() == Plan.COMMIT ? Outcome.COMMITTED : Outcome.ABORTED;
       return new Ended(transfer, outcome, commitNanos, written, risks, "");
     } catch (KafkaException | UncheckedExecutionException e) {
-      String why = Throwables.getRootCause(e).toString();
+      Throwable cause = Throwables.getRootCause(e);
+      String why = cause.toString();
       System.out.println("  " + transfer + " has failed after " + age + ": " + why);
-      boolean explained = lateInit || age.elapsed().plusSeconds(1).compareTo(timeout) > 0;
+      boolean fencedAtOnce = written.isEmpty() && cause instanceof ProducerFencedException;
+      boolean explained = lateInit || mayHaveTimedOut(age) || (oldEpoch && fencedAtOnce);
       dropProducer();
       Outcome outcome = commitNanos == TransferHistory.NEVER ? Outcome.ABORTED : Outcome.UNKNOWN;
       return new Ended(transfer, outcome, commitNanos, written, risks, explained ? "" : why);
     }
+  }
+
+  private boolean mayHaveTimedOut(Stopwatch age) {
+    return age.elapsed().plusSeconds(1).compareTo(timeout) > 0;
   }
 
   private Optional<LateProxy.Late> deliver() {

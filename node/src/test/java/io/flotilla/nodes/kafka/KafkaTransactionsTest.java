@@ -306,6 +306,7 @@ class KafkaTransactionsTest {
       soon(() -> assertThat(described().state()).isEqualTo(TransactionState.COMPLETE_ABORT));
       assertThat(producer.commit()).isEqualTo(PRODUCER_FENCED);
       assertThat(producer.abort()).isEqualTo(NONE);
+      assertThat(producer.add(3, name)).containsExactly(PRODUCER_FENCED);
       assertThat(producer.init(4)).isEqualTo(NONE);
     }
   }

@@ -197,7 +197,7 @@ public final class FlotillaNode implements AutoCloseable {
     partitions =
         new PartitionSet(
             raft, store, raftConfig, partitionConfig, limits, Time.SYSTEM, images::get);
-    FullDisks disks = new FullDisks(config.id(), diskGuard::status);
+    FullDisks disks = new FullDisks(config.id(), diskGuard::status, diskGuard.budget());
     peers = new PeerReports(disks, Time.SYSTEM);
     security.time().follow(peers::clocks, () -> book.nodes().size());
     TrustedTime trusted = new TrustedTime(config.id(), Time.SYSTEM, peers::clocks);

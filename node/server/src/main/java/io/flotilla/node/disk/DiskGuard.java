@@ -31,6 +31,7 @@ public final class DiskGuard implements AutoCloseable {
   private final List<Path> folders;
   private final Map<Path, FileStore> disks = new HashMap<>();
   private final ReserveFile reserve;
+  private final DiskBudget budget = new DiskBudget();
   private final TaskThread thread =
       new TaskThread("flotilla-disk", "could not check disk space; keeping the last state");
   private volatile DiskStatus status;
@@ -49,7 +50,7 @@ public final class DiskGuard implements AutoCloseable {
       Files.createDirectories(dir);
       this.folders = Stream.concat(Stream.of(dir), parts.stream().map(dir::resolve)).toList();
       this.reserve = new ReserveFile(dir.resolve(RESERVE));
-      this.status = tightest(DiskLevel.NORMAL);
+      this.status = measure(DiskLevel.NORMAL);
       logLevelChange(DiskLevel.NORMAL);
       releaseIfNeeded();
     } catch (IOException e) {
@@ -78,10 +79,14 @@ public final class DiskGuard implements AutoCloseable {
     return status;
   }
 
+  public DiskBudget budget() {
+    return budget;
+  }
+
   private void check() {
     try {
       DiskLevel before = status.state();
-      status = tightest(before);
+      status = measure(before);
       logLevelChange(before);
       releaseIfNeeded();
       if (status.state() == DiskLevel.NORMAL) {
@@ -92,9 +97,11 @@ public final class DiskGuard implements AutoCloseable {
     }
   }
 
-  /** The status of the folder with the least headroom. */
-  private DiskStatus tightest(DiskLevel before) throws IOException {
+  /** Returns the status of the folder with the least headroom, and renews the budget from it. */
+  private DiskStatus measure(DiskLevel before) throws IOException {
     DiskStatus worst = null;
+    // Read in the order in which bytes move, so that none is missed.
+    long finished = budget.finished();
     long unflushed = unflushedBytes.getAsLong();
     for (Path folder : folders) {
       if (Files.exists(folder)) {
@@ -112,6 +119,11 @@ public final class DiskGuard implements AutoCloseable {
     }
     if (worst == null) {
       throw new IOException("none of " + folders + " exists");
+    }
+    long margin = config.rejectBelow(worst.totalBytes());
+    if (margin > 0) {
+      // A measurement says "full" at half of the margin, so the budget ends only between two.
+      budget.renew(finished, worst.freeBytes() - unflushed - margin / 4);
     }
     boolean oneDisk = disks.values().stream().distinct().count() == 1;
     return oneDisk ? worst.withKeptLog(keptLogBytes.getAsLong()) : worst;

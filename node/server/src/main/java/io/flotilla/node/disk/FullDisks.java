@@ -5,6 +5,7 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -24,12 +25,30 @@ public final class FullDisks {
 
   private final int self;
   private final Supplier<DiskStatus> own;
+  private final DiskBudget budget;
   private volatile Map<Integer, DiskStatus> others = Map.of();
   private final Map<Integer, DiskStatus> reported = new ConcurrentHashMap<>();
 
   public FullDisks(int self, Supplier<DiskStatus> own) {
+    this(self, own, new DiskBudget());
+  }
+
+  public FullDisks(int self, Supplier<DiskStatus> own, DiskBudget budget) {
     this.self = self;
     this.own = own;
+    this.budget = budget;
+  }
+
+  /** Starts a write, unless the writes since the last measurement fill this node's own disk. */
+  public <T> CompletableFuture<T> ifItFits(long bytes, Supplier<CompletableFuture<T>> write) {
+    if (!budget.tryBegin(bytes)) {
+      return CompletableFuture.failedFuture(
+          rejection(self, own.get(), ", but the writes in progress need that space"));
+    }
+    CompletableFuture<T> begun = write.get();
+    // Not returned: a caller's timeout on the dependent future would skip this action.
+    var unused = begun.whenComplete((result, fault) -> budget.finish(bytes));
+    return begun;
   }
 
   /** Records another node's disk status. Null means that it has not reported for a while. */
@@ -61,7 +80,7 @@ public final class FullDisks {
     for (int node : nodes) {
       DiskStatus full = status(node);
       if (full != null) {
-        return rejection(node, full);
+        return rejection(node, full, "");
       }
     }
     return null;
@@ -75,7 +94,7 @@ public final class FullDisks {
     for (int node : nodes) {
       DiskStatus full = status(node);
       if (full != null && full.freeBytes() < full.rejectBelow() / 3) {
-        return rejection(node, full);
+        return rejection(node, full, "");
       }
     }
     return null;
@@ -94,10 +113,10 @@ public final class FullDisks {
     return status.state() == DiskLevel.FULL ? status : null;
   }
 
-  private static FlotillaException rejection(int node, DiskStatus disk) {
+  private static FlotillaException rejection(int node, DiskStatus disk, String more) {
     return new FlotillaException(
         ErrorReason.ERROR_REASON_DISK_FULL,
-        "the disk of node " + node + " is full: " + disk,
+        "the disk of node " + node + " is full: " + disk + more,
         Map.of(
             "node", Integer.toString(node),
             "free_bytes", Long.toString(disk.freeBytes()),

@@ -59,7 +59,7 @@ public final class RaftGroupLog {
       check(command, kind, open);
       Supplier<@Nullable FlotillaException> closed = () -> topicError(kind, open);
       if (kind.limit() == CommandKind.Limit.NONE) {
-        return committer.submit(command, closed);
+        return submit(command, kind, closed);
       }
       InFlightBytes limit = requireNonNull(open).inFlight(kind.limit());
       long bytes = InFlightBytes.of(command);
@@ -68,12 +68,18 @@ public final class RaftGroupLog {
             "too many bytes are in flight to partition " + open.id() + " or through this node",
             RETRY_AFTER);
       }
-      return committer
-          .submit(command, closed)
+      return submit(command, kind, closed)
           .whenComplete((outcome, fault) -> limit.giveBack(user, bytes));
     } catch (FlotillaException why) {
       return CompletableFuture.failedFuture(why);
     }
+  }
+
+  private CompletableFuture<AppendOutcome> submit(
+      PartitionCommand command, CommandKind kind, Supplier<@Nullable FlotillaException> closed) {
+    return kind.needsSpace()
+        ? disks.ifItFits(command.getSerializedSize(), () -> committer.submit(command, closed))
+        : committer.submit(command, closed);
   }
 
   private void check(PartitionCommand command, CommandKind kind, @Nullable Partition open) {

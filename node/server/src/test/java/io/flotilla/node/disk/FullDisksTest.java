@@ -1,11 +1,14 @@
 package io.flotilla.node.disk;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
@@ -48,6 +51,27 @@ class FullDisksTest {
     disks.update(2, null);
 
     assertThat(disks.isEmpty()).isTrue();
+  }
+
+  @Test
+  void writesSinceTheLastMeasurementAndUnfinishedOnesCountTwice() {
+    DiskBudget budget = new DiskBudget();
+    FullDisks guarded = new FullDisks(1, own::get, budget);
+    CompletableFuture<String> slow = new CompletableFuture<>();
+    budget.renew(budget.finished(), 200);
+    assertThat(guarded.ifItFits(60, () -> slow)).isNotDone();
+    assertThat(guarded.ifItFits(40, () -> completedFuture("fast"))).isCompleted();
+
+    assertThatThrownBy(() -> guarded.ifItFits(1, () -> completedFuture("refused")).join())
+        .hasMessageContaining("the disk of node 1 is full")
+        .hasMessageEndingWith("but the writes in progress need that space");
+    budget.renew(budget.finished(), 120);
+    assertThat(guarded.ifItFits(1, () -> completedFuture("refused"))).isCompletedExceptionally();
+
+    slow.completeExceptionally(new IllegalStateException("the leader has changed"));
+    budget.renew(budget.finished(), 120);
+    assertThat(guarded.ifItFits(1, () -> completedFuture("accepted")))
+        .isCompletedWithValue("accepted");
   }
 
   @Test

@@ -74,6 +74,30 @@ class RecoverPartitionsTest {
 
   @Test
   @Tag("campaign")
+  void theOperatorIsToldWhatToDoAboutPartitionsWithoutAnyCopy() throws Exception {
+    try (LocalCluster cluster =
+        LocalCluster.of(5, folder, GrpcConfig.defaults(), PartitionConfig.defaults())) {
+      List<Integer> replicas = create(cluster, "orders", 1, 3).getPartitions(0).getReplicasList();
+      create(cluster, "scratch", 5, 1);
+      assertThat(publish(cluster, 1, 0)).isZero();
+      int left = replicas.get(2);
+      List<Integer> lost = replicas.subList(0, 2).stream().sorted().toList();
+      lost.forEach(cluster::stop);
+      await()
+          .atMost(SOON)
+          .ignoreExceptions()
+          .until(() -> recover(cluster, left, true, List.of()).getPartitionsCount() == 3);
+
+      String nodes = lost.get(0) + "," + lost.get(1);
+      assertThat(cluster.flotilla(0, "cluster", "recover", "--give-up", nodes))
+          .containsSubsequence("none left", "recovered without nodes", "Delete their topics");
+      cluster.flotilla(0, "topic", "delete", "scratch", "--yes", "--skip-backup");
+      assertThat(cluster.flotilla(0, "cluster", "recover")).contains("nothing to recover");
+    }
+  }
+
+  @Test
+  @Tag("campaign")
   void ofTwoSurvivorsTheOneWithMoreDataContinuesAndTheOtherJoinsIt() throws Exception {
     try (LocalCluster cluster =
         LocalCluster.of(5, folder, GrpcConfig.defaults(), PartitionConfig.defaults())) {

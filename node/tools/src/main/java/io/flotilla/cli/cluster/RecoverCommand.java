@@ -198,6 +198,11 @@ final class RecoverCommand extends ClusterAction<RecoverCommand.Output> {
               + names(reply.lostNodes())
               + ". Start them with empty disks, or add others, so that the missing replicas are"
               + " rebuilt. Next: flotilla cluster health --wait");
+      if (reply.partitions().stream().anyMatch(row -> row.node() == null)) {
+        lines.add(
+            "Partitions with no copy left stay offline, and no restore point is whole meanwhile."
+                + " Delete their topics; with a backup, add --skip-backup.");
+      }
     } else if (reply.lostNodes().isEmpty()) {
       lines.add("No copy is left: start a lost node with its disk, or delete the topics.");
     } else {
@@ -209,7 +214,9 @@ final class RecoverCommand extends ClusterAction<RecoverCommand.Output> {
   /** A table of the data that may be lost. */
   private List<String> table(Output reply) {
     List<String> lines = new ArrayList<>();
-    lines.add("The majority of replicas is lost, with nodes " + names(reply.lostNodes()) + ", of:");
+    String nodes =
+        reply.lostNodes().isEmpty() ? "" : ", with nodes " + names(reply.lostNodes()) + ",";
+    lines.add("The majority of replicas is lost" + nodes + " of:");
     lines.add("");
     if (reply.metadataNode() != null) {
       lines.add("the metadata; node " + reply.metadataNode() + " has the copy that is kept");

@@ -375,7 +375,7 @@ public final class FlotillaNode implements AutoCloseable {
     images.listen(lost::metadataChanged);
     images.listen(backups::metadataChanged);
     security.start();
-    diskGuard.start(raft.logPurge()::extraBytes, store::bytesSinceFlush);
+    diskGuard.start(raft.logPurge()::extraBytes, raft::unwrittenBytes);
     listeners.start();
     broker.start();
     web.start();

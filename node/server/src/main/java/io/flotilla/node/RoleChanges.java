@@ -3,6 +3,7 @@ package io.flotilla.node;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.disk.DiskBudget;
 import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftListener;
@@ -62,6 +63,11 @@ record RoleChanges(FlotillaNode node) implements RaftListener {
   @Override
   public DiskStatus disk() {
     return node.diskGuard.status();
+  }
+
+  @Override
+  public DiskBudget diskBudget() {
+    return node.diskGuard.budget();
   }
 
   @Override

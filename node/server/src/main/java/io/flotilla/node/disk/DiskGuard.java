@@ -27,6 +27,12 @@ public final class DiskGuard implements AutoCloseable {
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
   private static final String RESERVE = "disk-reserve";
 
+  /**
+   * The budget leaves this much, or a quarter of the margin. That is half of the default reserve
+   * file. So if another program fills the disk, followers still receive deletions.
+   */
+  private static final long LAST_BYTES_MAX = 32 << 20;
+
   private final DiskConfig config;
   private final List<Path> folders;
   private final Map<Path, FileStore> disks = new HashMap<>();
@@ -122,8 +128,7 @@ public final class DiskGuard implements AutoCloseable {
     }
     long margin = config.rejectBelow(worst.totalBytes());
     if (margin > 0) {
-      // A measurement says "full" at half of the margin, so the budget ends only between two.
-      budget.renew(finished, worst.freeBytes() - unflushed - margin / 4);
+      budget.renew(finished, worst.freeBytes() - unflushed - Math.min(margin / 4, LAST_BYTES_MAX));
     }
     boolean oneDisk = disks.values().stream().distinct().count() == 1;
     return oneDisk ? worst.withKeptLog(keptLogBytes.getAsLong()) : worst;

@@ -137,7 +137,8 @@ public final class RaftHost implements AutoCloseable {
             id -> isOpen(id) ? DivisionState.progress(server(), id) : null,
             () -> RatisSettings.segmentBytes(config, replicas.size()),
             (unapplied, missing) ->
-                listener.disk().pausesReplay(unapplied + store.bytesSinceFlush(), missing));
+                listener.disk().pausesReplay(unapplied + store.bytesSinceFlush(), missing),
+            listener.diskBudget());
     rebuilds.dropLeftovers();
     SingleCopyRecovery.finish(groups, store, peerId);
     RaftLogFiles.finishDiscards(store, groups);
@@ -356,6 +357,11 @@ public final class RaftHost implements AutoCloseable {
   /** The group's last applied configuration entry, for a replica that is rebuilt. Reads a file. */
   public ByteString appliedMembers(long group) {
     return RaftLogFiles.members(groups, group);
+  }
+
+  /** The bytes that the store has yet to write: of applied entries, and of received ones. */
+  public long unwrittenBytes() {
+    return backlog.unappliedBytes() + store.bytesSinceFlush();
   }
 
   /** Knows which replicas are being rebuilt. */

@@ -1,5 +1,6 @@
 package io.flotilla.node.raft.group;
 
+import io.flotilla.node.disk.DiskBudget;
 import io.flotilla.node.disk.DiskStatus;
 import java.util.List;
 
@@ -37,6 +38,11 @@ public interface RaftListener {
   /** The disk that the logs must not fill. */
   default DiskStatus disk() {
     return DiskStatus.UNLIMITED;
+  }
+
+  /** What followers may receive until that disk is measured again. */
+  default DiskBudget diskBudget() {
+    return new DiskBudget();
   }
 
   /** The group's local replica belongs to another history. Its readers must be closed. */

@@ -1,5 +1,6 @@
 package io.flotilla.node.raft.interceptor;
 
+import io.flotilla.node.disk.DiskBudget;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
@@ -34,8 +35,9 @@ import org.jspecify.annotations.Nullable;
  * log caught up first, each new entry would come in its own request, and take processor time from
  * applying.
  *
- * <p>It also pauses a replay before it fills the disk. Other entries pass, because they may delete
- * events. Thread-safe.
+ * <p>It also pauses a replay before it fills the disk. Other entries may delete events, so they
+ * wait only after a large request, and only while the next flush would hardly fit. A follower that
+ * falls behind meanwhile needs a replay. Thread-safe.
  */
 public final class ApplyBacklogInterceptor implements ServerInterceptor {
 
@@ -59,8 +61,10 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
   private static final long SHORT_REPLAY_BYTES = 4 << 20;
 
   private final LongAdder received = new LongAdder();
+  private final Set<Backlog> streams = ConcurrentHashMap.newKeySet();
   private final Set<Backlog> replays = ConcurrentHashMap.newKeySet();
   private final DiskSpace space;
+  private final DiskBudget budget;
   private final Function<RaftGroupId, @Nullable Progress> progress;
   private final LongSupplier bytesMax;
 
@@ -78,15 +82,24 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
    * @param bytesMax the unapplied bytes of one stream above which it is paused
    */
   public ApplyBacklogInterceptor(
-      Function<RaftGroupId, @Nullable Progress> progress, LongSupplier bytesMax, DiskSpace space) {
+      Function<RaftGroupId, @Nullable Progress> progress,
+      LongSupplier bytesMax,
+      DiskSpace space,
+      DiskBudget budget) {
     this.progress = progress;
     this.bytesMax = bytesMax;
     this.space = space;
+    this.budget = budget;
   }
 
   /** The bytes of all entries that have arrived, repeated ones included. */
   public long receivedBytes() {
     return received.sum();
+  }
+
+  /** The bytes that have arrived on open streams, and are not applied yet. */
+  public long unappliedBytes() {
+    return streams.stream().mapToLong(Backlog::unappliedBytes).sum();
   }
 
   /** Whether a group's replay waits for disk space. */
@@ -115,18 +128,21 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
       public void onMessage(Q message) {
         if (message instanceof AppendEntriesRequestProto append && append.getEntriesCount() > 0) {
           backlog.add(append);
+          streams.add(backlog);
         }
         super.onMessage(message);
       }
 
       @Override
       public void onCancel() {
+        streams.remove(backlog);
         replays.remove(backlog);
         super.onCancel();
       }
 
       @Override
       public void onComplete() {
+        streams.remove(backlog);
         replays.remove(backlog);
         super.onComplete();
       }
@@ -143,6 +159,9 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
 
     /** Whether the last request began with a committed entry. */
     private boolean late;
+
+    /** Whether the last request had at least {@link #REPLAY_BYTES_MIN}. */
+    private boolean large;
 
     private volatile @Nullable RaftGroupId group;
 
@@ -164,12 +183,22 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
       late = committed >= append.getEntries(0).getIndex();
       long missing = committed - sizeByIndex.lastKey();
       missingBytes = Math.max(0, missing) * (append.getSerializedSize() / append.getEntriesCount());
-      if (append.getSerializedSize() >= REPLAY_BYTES_MIN
-          && (missing >= REPLAY_ENTRIES_MIN || missingBytes >= 2 * SHORT_REPLAY_BYTES)) {
+      budget.charge(append.getSerializedSize());
+      large = append.getSerializedSize() >= REPLAY_BYTES_MIN;
+      if (large && (missing >= REPLAY_ENTRIES_MIN || missingBytes >= 2 * SHORT_REPLAY_BYTES)) {
         replays.add(this);
       } else {
         replays.remove(this);
       }
+    }
+
+    synchronized long unappliedBytes() {
+      Progress now = group == null || bytes == 0 ? null : progress.apply(group);
+      if (now == null) {
+        return 0;
+      }
+      forget(sizeByIndex.headMap(now.applied(), true));
+      return bytes;
     }
 
     synchronized boolean isFull() {
@@ -189,7 +218,7 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
                   missingBytes < SHORT_REPLAY_BYTES
                       ? missingBytes
                       : sum(replay -> replay.missingBytes));
-      if (lacksSpace) {
+      if (lacksSpace || (large && budget.isSpent())) {
         return true;
       }
       // With nothing to apply, the replica needs the next message for its commit index.

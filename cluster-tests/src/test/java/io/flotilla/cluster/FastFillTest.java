@@ -23,21 +23,16 @@ class FastFillTest {
   @Test
   void theyAreRefusedAndTheNodeGoesOn() {
     cluster.createTopic("fill", 6);
+    StringBuilder printed = new StringBuilder();
+    for (int round = 0; round < ROUNDS; round++) {
+      String[] command = (FILL + cluster.servers()).split(" ", -1);
+      printed.append(Script.in(NodeProcess.home()).run(Duration.ofMinutes(2), command).output());
+      assertThat(cluster.node(1).isRunning()).as("the node runs after:%n%s", printed).isTrue();
+    }
+    assertThat(printed).contains("the disk of node 1 is full");
 
-    fill(cluster, 1);
     cluster.restart(1);
 
     cluster.awaitLeader("fill", 0);
-  }
-
-  /** Publishes to the topic "fill" until that node's disk is full. The node must not stop. */
-  static void fill(TestCluster nodes, int node) {
-    String[] command = (FILL + nodes.servers()).split(" ", -1);
-    StringBuilder printed = new StringBuilder();
-    for (int round = 0; round < ROUNDS; round++) {
-      printed.append(Script.in(NodeProcess.home()).run(Duration.ofMinutes(2), command).output());
-      assertThat(nodes.node(node).isRunning()).as("the node runs after:%n%s", printed).isTrue();
-    }
-    assertThat(printed).contains("the disk of node " + node + " is full");
   }
 }

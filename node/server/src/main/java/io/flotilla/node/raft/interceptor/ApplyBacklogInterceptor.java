@@ -60,6 +60,9 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
   /** A replay that lacks less, such as that of the metadata, does not wait for the others. */
   private static final long SHORT_REPLAY_BYTES = 4 << 20;
 
+  /** By then a flush and a purge have freed what they can. A deletion needs a rebuild to arrive. */
+  private static final long PAUSE_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
+
   private final LongAdder received = new LongAdder();
   private final Set<Backlog> streams = ConcurrentHashMap.newKeySet();
   private final Set<Backlog> replays = ConcurrentHashMap.newKeySet();
@@ -102,9 +105,9 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
     return streams.stream().mapToLong(Backlog::unappliedBytes).sum();
   }
 
-  /** Whether a group's replay waits for disk space. */
+  /** Whether a group's replay waits for disk space, or another stream has for a minute. */
   public boolean lacksSpace(RaftGroupId group) {
-    return replays.stream().anyMatch(replay -> replay.lacksSpace && group.equals(replay.group));
+    return streams.stream().anyMatch(stream -> stream.lacksSpace && group.equals(stream.group));
   }
 
   @Override
@@ -156,6 +159,7 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
     private volatile long missingBytes;
     private volatile boolean lacksSpace;
     private long committed;
+    private long arrivedNanos;
 
     /** Whether the last request began with a committed entry. */
     private boolean late;
@@ -183,6 +187,7 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
       late = committed >= append.getEntries(0).getIndex();
       long missing = committed - sizeByIndex.lastKey();
       missingBytes = Math.max(0, missing) * (append.getSerializedSize() / append.getEntriesCount());
+      arrivedNanos = System.nanoTime();
       budget.charge(append.getSerializedSize());
       large = append.getSerializedSize() >= REPLAY_BYTES_MIN;
       if (large && (missing >= REPLAY_ENTRIES_MIN || missingBytes >= 2 * SHORT_REPLAY_BYTES)) {
@@ -218,7 +223,11 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
                   missingBytes < SHORT_REPLAY_BYTES
                       ? missingBytes
                       : sum(replay -> replay.missingBytes));
-      if (lacksSpace || (large && budget.isSpent())) {
+      if (lacksSpace) {
+        return true;
+      }
+      if (large && budget.isSpent()) {
+        lacksSpace = System.nanoTime() - arrivedNanos > PAUSE_NANOS_MAX;
         return true;
       }
       // With nothing to apply, the replica needs the next message for its commit index.

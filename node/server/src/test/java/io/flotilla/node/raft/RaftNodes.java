@@ -8,6 +8,7 @@ import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
+import io.flotilla.node.disk.DiskBudget;
 import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.model.RaftGroupChunk;
 import io.flotilla.node.model.RaftGroupTotals;
@@ -83,6 +84,7 @@ public final class RaftNodes implements AutoCloseable {
     final AddressBook addresses;
     volatile long votesFrom = -1;
     volatile DiskStatus disk = DiskStatus.UNLIMITED;
+    final DiskBudget budget = new DiskBudget();
     volatile List<String> wanted = List.of();
 
     /** The node applies no entry while a test holds this lock. */
@@ -115,6 +117,11 @@ public final class RaftNodes implements AutoCloseable {
                 @Override
                 public DiskStatus disk() {
                   return disk;
+                }
+
+                @Override
+                public DiskBudget diskBudget() {
+                  return budget;
                 }
 
                 @Override

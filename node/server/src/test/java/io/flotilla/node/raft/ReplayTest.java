@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.node.config.RaftConfig;
+import io.flotilla.node.disk.DiskBudgets;
 import io.flotilla.node.disk.DiskLevel;
 import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.raft.RaftNodes.Node;
@@ -106,6 +107,48 @@ class ReplayTest {
       await().atMost(SOON).until(() -> back.counted() > ENTRIES);
       assertThat(back.host.receivedBytes()).isBetween(MISSED, MISSED * 13 / 10);
     }
+  }
+
+  @Test
+  void aFollowerThatKeepsUpPausesUntilItsDiskHasSpaceAgain() throws Exception {
+    try (RaftNodes nodes = new RaftNodes(folder, 3, ROOMY, Duration.ZERO)) {
+      Node follower = pauseFollower(nodes);
+      await().atMost(SOON).until(follower.budget::isSpent);
+      await().during(Duration.ofSeconds(1)).atMost(SOON).until(() -> follower.counted() < 200);
+      assertThat(follower.host.receivedBytes()).isBetween(MIB / 2, MIB);
+
+      DiskBudgets.measure(follower.budget, 100 * MIB);
+
+      await().atMost(SOON).until(() -> follower.counted() > 300);
+    }
+  }
+
+  /** The entries that it does not read may delete events. */
+  @Test
+  @Tag("campaign")
+  void aFollowerThatStaysPausedForAMinuteIsRebuilt() throws Exception {
+    try (RaftNodes nodes = new RaftNodes(folder, 3, ROOMY, Duration.ZERO)) {
+      Node follower = pauseFollower(nodes);
+      nodes.node(nodes.leader()).host.checkpoint();
+
+      await()
+          .between(Duration.ofSeconds(45), Duration.ofMinutes(2))
+          .until(
+              () -> {
+                follower.host.rebuildIfDue(GROUP, nodes.members());
+                return follower.counted() > 300;
+              });
+    }
+  }
+
+  /** Appends 3 MB. A follower has space for 1 MiB, which holds half as much twice. */
+  private static Node pauseFollower(RaftNodes nodes) throws Exception {
+    long count = nodes.count();
+    Node follower = nodes.node(nodes.leader() % 3 + 1);
+    await().atMost(SOON).until(() -> follower.counted() == count);
+    DiskBudgets.measure(follower.budget, MIB);
+    append(nodes, 300, ENTRY_BYTES);
+    return follower;
   }
 
   /** All that it missed fits into the connection's buffers, and waits there beyond the timeout. */

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
+import io.flotilla.client.NodeDescription;
 import io.flotilla.client.Producer;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.raft.group.RaftGroupIds;
@@ -106,11 +107,12 @@ class RecoverMovesTest {
     recover(kept, List.of(lost));
     try (FlotillaClient client = FlotillaClient.connect(cluster.servers().get(kept - 1))) {
       await() // A node that has just stopped still counts for a majority.
+          .during(Duration.ofSeconds(10))
           .atMost(SOON)
           .ignoreExceptions()
           .until(
-              () -> client.admin().describeCluster(true).nodes().get(lost - 1).unreachableFor(),
-              silent -> silent == null || silent.toSeconds() > 10); // Null: it never responded.
+              () -> client.admin().describeCluster(true).nodes().get(lost - 1).state(),
+              NodeDescription.State.UNREACHABLE::equals);
     }
 
     cluster.flotilla(0, "node", "remove", String.valueOf(lost), "--timeout", "1m");

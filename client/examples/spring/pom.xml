@@ -17,12 +17,12 @@
     <dependency>
       <groupId>io.flotilla</groupId>
       <artifactId>flotilla-client</artifactId>
-      <version>0.2.0</version>
+      <version>0.3.0-SNAPSHOT</version>
     </dependency>
     <dependency>
       <groupId>io.flotilla</groupId>
       <artifactId>flotilla-testing</artifactId>
-      <version>0.2.0</version>
+      <version>0.3.0-SNAPSHOT</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -42,7 +42,7 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-22T00:00:00Z</project.build.outputTimestamp>
     <!-- .ci/release sets these two. -->
@@ -68,7 +68,7 @@
     <opentelemetry.version>1.66.0</opentelemetry.version>
     <!-- The version that io.flotilla.node.trace.NodeSpanNames follows. Only tests need the artefact. -->
     <opentelemetry-semconv.version>1.37.0-alpha</opentelemetry-semconv.version>
-    <jackson.version>2.22.4</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <nimbus.version>10.11.1</nimbus.version>
     <aws-sdk.version>2.61.4</aws-sdk.version>
     <re2j.version>1.8</re2j.version>
@@ -150,6 +150,13 @@
         <groupId>com.fasterxml.jackson</groupId>
         <artifactId>jackson-bom</artifactId>
         <version>${jackson.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>tools.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
+        <version>3.3.1</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -392,13 +399,12 @@
             <dependency>
               <groupId>org.codehaus.plexus</groupId>
               <artifactId>plexus-compiler-eclipse</artifactId>
-              <!-- Later versions need Maven 3.9.6. -->
-              <version>2.13.0</version>
+              <version>2.17.1</version>
             </dependency>
             <dependency>
               <groupId>org.eclipse.jdt</groupId>
               <artifactId>ecj</artifactId>
-              <version>3.46.0</version>
+              <version>3.47.0</version>
             </dependency>
           </dependencies>
         </plugin>
@@ -493,11 +499,12 @@
             <configuration>
               <rules>
                 <requireJavaVersion>
-                  <version>[17,)</version>
-                  <message>Flotilla builds with JDK 17 or newer.</message>
+                  <version>[25,)</version>
+                  <message>Flotilla builds with JDK 25 or newer.</message>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>[3.8.7,)</version>
+                  <version>[3.10,)</version>
+                  <message>Flotilla builds with Maven 3.10 or newer.</message>
                 </requireMavenVersion>
                 <requireUpperBoundDeps/>
                 <bannedDependencies>

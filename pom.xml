@@ -92,6 +92,8 @@
     <jazzer.version>0.30.0</jazzer.version>
     <archunit.version>1.5.0</archunit.version>
 
+    <plexus-compiler.version>2.17.1</plexus-compiler.version>
+
     <errorprone.version>2.52.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <spotless.version>3.11.0</spotless.version>
@@ -399,7 +401,12 @@
             <dependency>
               <groupId>org.codehaus.plexus</groupId>
               <artifactId>plexus-compiler-eclipse</artifactId>
-              <version>2.17.1</version>
+              <version>${plexus-compiler.version}</version>
+            </dependency>
+            <dependency>
+              <groupId>org.codehaus.plexus</groupId>
+              <artifactId>plexus-compiler-api</artifactId>
+              <version>${plexus-compiler.version}</version>
             </dependency>
             <dependency>
               <groupId>org.eclipse.jdt</groupId>

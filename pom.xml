@@ -51,33 +51,34 @@
     <!-- The Automatic-Module-Name of a jar. Each module sets its own. -->
     <module.name>io.flotilla</module.name>
 
-    <ratis.version>3.3.0</ratis.version>
-    <kafka.version>4.3.1</kafka.version>
-    <asm.version>9.9.1</asm.version>
-    <grpc.version>1.85.1</grpc.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <ratis.version>3.3.1</ratis.version>
+    <kafka.version>4.4.0</kafka.version>
+    <asm.version>9.11.1</asm.version>
+    <grpc.version>1.86.0</grpc.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <!-- Old generators, on purpose. Generated code runs on libraries of the same or a newer version.
          So applications can keep the versions that their framework uses. See OlderLibrariesTest. -->
     <protoc.version>4.26.1</protoc.version>
     <protoc-gen-grpc.version>1.68.1</protoc-gen-grpc.version>
     <protobuf.oldest>4.28.2</protobuf.oldest>
     <grpc.oldest>1.68.1</grpc.oldest>
-    <guava.version>33.6.0-jre</guava.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
-    <micrometer.version>1.17.2</micrometer.version>
-    <opentelemetry.version>1.66.0</opentelemetry.version>
+    <guava.version>33.8.0-jre</guava.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
     <!-- The version that io.flotilla.node.trace.NodeSpanNames follows. Only tests need the artefact. -->
-    <opentelemetry-semconv.version>1.37.0-alpha</opentelemetry-semconv.version>
+    <opentelemetry-semconv.version>1.45.0-alpha</opentelemetry-semconv.version>
+    <opentelemetry-proto.version>1.11.0-alpha</opentelemetry-proto.version>
     <jackson.version>2.23.1</jackson.version>
     <nimbus.version>10.11.1</nimbus.version>
-    <aws-sdk.version>2.61.4</aws-sdk.version>
-    <re2j.version>1.8</re2j.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
+    <re2j.version>1.9</re2j.version>
     <picocli.version>4.7.7</picocli.version>
-    <zstd.version>1.5.7-28</zstd.version>
-    <aircompressor.version>2.0.3</aircompressor.version>
-    <lz4.version>1.13.0</lz4.version>
+    <zstd.version>1.6.0-3</zstd.version>
+    <aircompressor.version>3.18</aircompressor.version>
+    <lz4.version>1.17.1</lz4.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.6</logback.version>
+    <logback.version>1.6.10</logback.version>
     <jspecify.version>1.0.1</jspecify.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
 
@@ -85,19 +86,19 @@
     <testcontainers.version>2.0.5</testcontainers.version>
     <helm-java.version>0.0.21</helm-java.version>
     <kubernetes-client.version>8.0.0</kubernetes-client.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <assertj.version>3.27.7</assertj.version>
-    <byte-buddy.version>1.18.3</byte-buddy.version>
+    <byte-buddy.version>1.18.18</byte-buddy.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <jazzer.version>0.30.0</jazzer.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
 
     <plexus-compiler.version>2.17.1</plexus-compiler.version>
 
-    <errorprone.version>2.52.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
-    <spotless.version>3.11.0</spotless.version>
-    <google-java-format.version>1.35.0</google-java-format.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <spotless.version>3.12.0</spotless.version>
+    <google-java-format.version>2.0.0</google-java-format.version>
     <!-- Tests are tagged "long" when they take minutes, "container" when they need Docker and the image; the
          profiles of those names run them. -->
     <skipTests>false</skipTests>
@@ -110,7 +111,7 @@
     <jacoco.agent/>
     <!-- False in the modules whose API must stay compatible. -->
     <japicmp.skip>true</japicmp.skip>
-    <flotilla.lint>-Xlint:all,-processing,-serial,-try,-options</flotilla.lint>
+    <flotilla.lint>-Xlint:all,-processing,-serial,-try</flotilla.lint>
   </properties>
 
   <dependencyManagement>
@@ -147,6 +148,11 @@
         <groupId>io.opentelemetry.semconv</groupId>
         <artifactId>opentelemetry-semconv-incubating</artifactId>
         <version>${opentelemetry-semconv.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.opentelemetry.proto</groupId>
+        <artifactId>opentelemetry-proto</artifactId>
+        <version>${opentelemetry-proto.version}</version>
       </dependency>
       <dependency>
         <groupId>com.fasterxml.jackson</groupId>
@@ -315,7 +321,7 @@
       </dependency>
       <dependency>
         <groupId>io.airlift</groupId>
-        <artifactId>aircompressor</artifactId>
+        <artifactId>aircompressor-v3</artifactId>
         <version>${aircompressor.version}</version>
       </dependency>
       <dependency>
@@ -375,7 +381,7 @@
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
-        <artifactId>archunit-junit5</artifactId>
+        <artifactId>archunit-junit6</artifactId>
         <version>${archunit.version}</version>
       </dependency>
     </dependencies>
@@ -394,7 +400,23 @@
             <compilerArgs>
               <arg>${flotilla.lint}</arg>
               <arg>-Werror</arg>
+              <arg>-XDcompilePolicy=simple</arg>
+              <arg>--should-stop=ifError=FLOW</arg>
+              <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+              <arg>-Xplugin:ErrorProne -XepAllErrorsAsWarnings -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false</arg>
             </compilerArgs>
+            <annotationProcessorPaths>
+              <path>
+                <groupId>com.google.errorprone</groupId>
+                <artifactId>error_prone_core</artifactId>
+                <version>${errorprone.version}</version>
+              </path>
+              <path>
+                <groupId>com.uber.nullaway</groupId>
+                <artifactId>nullaway</artifactId>
+                <version>${nullaway.version}</version>
+              </path>
+            </annotationProcessorPaths>
           </configuration>
           <!-- The Eclipse compiler, for the module proto and the profile quick. -->
           <dependencies>
@@ -418,7 +440,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <!-- Tests mostly wait for disks, elections and timeouts. -->
             <forkCount>${tests.forks}</forkCount>
@@ -437,7 +459,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <!-- Since 3.6.0, Failsafe ignores -DskipTests unless it is configured here. -->
             <skipTests>${skipTests}</skipTests>
@@ -472,22 +494,22 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.4</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.0</version>
+          <version>5.1.14</version>
           <configuration>
-            <protocVersion>${protoc.version}</protocVersion>
-            <binaryMavenPlugins>
-              <binaryMavenPlugin>
+            <protoc>${protoc.version}</protoc>
+            <plugins>
+              <plugin kind="binary-maven">
                 <groupId>io.grpc</groupId>
                 <artifactId>protoc-gen-grpc-java</artifactId>
                 <version>${protoc-gen-grpc.version}</version>
                 <options>@generated=omit</options>
-              </binaryMavenPlugin>
-            </binaryMavenPlugins>
+              </plugin>
+            </plugins>
           </configuration>
         </plugin>
       </plugins>
@@ -496,7 +518,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>rules</id>
@@ -524,6 +546,29 @@
                 </bannedDependencies>
               </rules>
             </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>com.diffplug.spotless</groupId>
+        <artifactId>spotless-maven-plugin</artifactId>
+        <version>${spotless.version}</version>
+        <configuration>
+          <java>
+            <includes>
+              <include>src/*/java/**/*.java</include>
+            </includes>
+            <googleJavaFormat>
+              <version>${google-java-format.version}</version>
+            </googleJavaFormat>
+          </java>
+        </configuration>
+        <executions>
+          <execution>
+            <goals>
+              <goal>check</goal>
+            </goals>
+            <phase>verify</phase>
           </execution>
         </executions>
       </plugin>
@@ -579,6 +624,7 @@
               <configuration>
                 <showWarnings>false</showWarnings>
                 <compilerArgs combine.self="override"/>
+                <annotationProcessorPaths combine.self="override"/>
                 <proc>none</proc>
               </configuration>
             </plugin>
@@ -594,7 +640,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <goals>
@@ -607,7 +653,7 @@
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>flatten-maven-plugin</artifactId>
-            <version>1.8.0</version>
+            <version>1.10.2</version>
             <configuration>
               <flattenMode>ossrh</flattenMode>
               <outputDirectory>${project.build.directory}</outputDirectory>
@@ -624,7 +670,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-deploy-plugin</artifactId>
-            <version>3.1.4</version>
+            <version>3.2.0</version>
           </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
@@ -659,7 +705,7 @@
           <plugin>
             <groupId>com.github.siom79.japicmp</groupId>
             <artifactId>japicmp-maven-plugin</artifactId>
-            <version>0.27.0</version>
+            <version>1.1.0</version>
             <configuration>
               <oldVersion>
                 <file>
@@ -704,7 +750,7 @@
           <plugin>
             <groupId>org.jacoco</groupId>
             <artifactId>jacoco-maven-plugin</artifactId>
-            <version>0.8.15</version>
+            <version>0.8.16</version>
             <executions>
               <execution>
                 <goals>
@@ -720,70 +766,6 @@
                     <exclude>io.flotilla.cluster.*</exclude>
                   </excludes>
                 </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <!-- Error Prone, NullAway and the formatter need a newer JDK than the code does. CI runs them. -->
-    <profile>
-      <id>strict</id>
-      <activation>
-        <jdk>[21,)</jdk>
-      </activation>
-      <build>
-        <pluginManagement>
-          <plugins>
-            <plugin>
-              <groupId>org.apache.maven.plugins</groupId>
-              <artifactId>maven-compiler-plugin</artifactId>
-              <configuration>
-                <compilerArgs combine.self="override">
-                  <arg>${flotilla.lint}</arg>
-                  <arg>-Werror</arg>
-                  <arg>-XDcompilePolicy=simple</arg>
-                  <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                  <arg>-Xplugin:ErrorProne -XepAllErrorsAsWarnings -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false</arg>
-                </compilerArgs>
-                <annotationProcessorPaths>
-                  <path>
-                    <groupId>com.google.errorprone</groupId>
-                    <artifactId>error_prone_core</artifactId>
-                    <version>${errorprone.version}</version>
-                  </path>
-                  <path>
-                    <groupId>com.uber.nullaway</groupId>
-                    <artifactId>nullaway</artifactId>
-                    <version>${nullaway.version}</version>
-                  </path>
-                </annotationProcessorPaths>
-              </configuration>
-            </plugin>
-          </plugins>
-        </pluginManagement>
-        <plugins>
-          <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-            <version>${spotless.version}</version>
-            <configuration>
-              <java>
-                <includes>
-                  <include>src/*/java/**/*.java</include>
-                </includes>
-                <googleJavaFormat>
-                  <version>${google-java-format.version}</version>
-                </googleJavaFormat>
-              </java>
-            </configuration>
-            <executions>
-              <execution>
-                <goals>
-                  <goal>check</goal>
-                </goals>
-                <phase>verify</phase>
               </execution>
             </executions>
           </plugin>

@@ -16,7 +16,7 @@
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Byte Buddy's classes carry annotations of a library that nothing else needs. -->
-    <flotilla.lint>-Xlint:all,-processing,-serial,-try,-options,-classfile</flotilla.lint>
+    <flotilla.lint>-Xlint:all,-processing,-serial,-try,-classfile</flotilla.lint>
   </properties>
 
   <dependencies>

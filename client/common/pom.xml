@@ -32,7 +32,7 @@
     <dependency>
       <!-- Snappy, for Kafka's batches. Only nodes open those. -->
       <groupId>io.airlift</groupId>
-      <artifactId>aircompressor</artifactId>
+      <artifactId>aircompressor-v3</artifactId>
       <optional>true</optional>
     </dependency>
     <dependency>

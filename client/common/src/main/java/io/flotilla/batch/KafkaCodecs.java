@@ -4,7 +4,7 @@ import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.airlift.compress.snappy.SnappyDecompressor;
+import io.airlift.compress.v3.snappy.SnappyJavaDecompressor;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.io.IOException;
 import java.io.InputStream;
@@ -158,10 +158,12 @@ final class KafkaCodecs {
   }
 
   private void snappyBlock(byte[] bytes, int from, int length) throws IOException {
-    int declared = SnappyDecompressor.getUncompressedLength(bytes, from);
+    // Not the native one, which only some platforms have: all replicas must read the same.
+    var snappy = new SnappyJavaDecompressor();
+    int declared = snappy.getUncompressedLength(bytes, from);
     require(declared > 0, "a snappy block is empty");
     grow((long) size + declared);
-    size += new SnappyDecompressor().decompress(bytes, from, length, plain, size, declared);
+    size += snappy.decompress(bytes, from, length, plain, size, declared);
   }
 
   /** Decompresses in one call. A stream would allocate the window that the frame asks for. */

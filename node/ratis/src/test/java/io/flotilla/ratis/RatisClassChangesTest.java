@@ -28,24 +28,24 @@ class RatisClassChangesTest {
   private static final String RATIS = "org.apache.ratis.";
   private static final Map<String, String> REVIEWED =
       Map.ofEntries(
-          entry("grpc.server.GrpcLogAppender", "4deac2b1"),
-          entry("grpc.server.GrpcServerProtocolClient", "16e5cea0"),
-          entry("grpc.server.GrpcServicesImpl", "fa2a20a6"),
-          entry("server.impl.FollowerInfoImpl", "9c1e17c0"),
-          entry("server.impl.FollowerState", "1502102a"),
-          entry("server.impl.LeaderStateImpl", "571f3f5a"),
-          entry("server.impl.RaftServerImpl", "e9b29894"),
-          entry("server.impl.RoleInfo", "9cd480c5"),
-          entry("server.impl.ServerState", "2f88858e"),
-          entry("server.impl.SnapshotInstallationHandler", "72b0a051"),
-          entry("server.raftlog.segmented.BufferedWriteChannel", "a7094b93"),
-          entry("server.raftlog.segmented.LogSegment", "cccb9b4b"),
-          entry("server.raftlog.segmented.SegmentedRaftLog", "bbb7a595"),
-          entry("server.raftlog.segmented.SegmentedRaftLogOutputStream", "d4bc8bf0"),
-          entry("server.raftlog.segmented.SegmentedRaftLogWorker", "49b9b9eb"),
-          entry("util.AtomicFileOutputStream", "77ab1183"),
-          entry("util.PeerProxyMap", "b1efe27f"),
-          entry("util.PureJavaCrc32C", "708702ce"));
+          entry("grpc.server.GrpcLogAppender", "1e9505ae"),
+          entry("grpc.server.GrpcServerProtocolClient", "e41c8bd6"),
+          entry("grpc.server.GrpcServicesImpl", "bc21084f"),
+          entry("server.impl.FollowerInfoImpl", "db7abd03"),
+          entry("server.impl.FollowerState", "63a1882c"),
+          entry("server.impl.LeaderStateImpl", "ba1d299d"),
+          entry("server.impl.RaftServerImpl", "035650fc"),
+          entry("server.impl.RoleInfo", "342fcce3"),
+          entry("server.impl.ServerState", "14f09bcd"),
+          entry("server.impl.SnapshotInstallationHandler", "e83c79e0"),
+          entry("server.raftlog.segmented.BufferedWriteChannel", "8ac17645"),
+          entry("server.raftlog.segmented.LogSegment", "24b43f02"),
+          entry("server.raftlog.segmented.SegmentedRaftLog", "0a0870a9"),
+          entry("server.raftlog.segmented.SegmentedRaftLogOutputStream", "9aa4702c"),
+          entry("server.raftlog.segmented.SegmentedRaftLogWorker", "aa206ec0"),
+          entry("util.AtomicFileOutputStream", "2bd3debb"),
+          entry("util.PeerProxyMap", "927ac386"),
+          entry("util.PureJavaCrc32C", "d465ef2e"));
 
   /** A patched class without a checksum fails the test. */
   static Stream<String> classes() {

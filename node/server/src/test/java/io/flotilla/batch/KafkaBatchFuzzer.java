@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.luben.zstd.Zstd;
 import com.google.protobuf.ByteString;
-import io.airlift.compress.snappy.SnappyCompressor;
+import io.airlift.compress.v3.snappy.SnappyJavaCompressor;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
@@ -45,7 +45,7 @@ public final class KafkaBatchFuzzer {
       out.write(plain);
     }
     byte[] snappy = new byte[1024];
-    int size = new SnappyCompressor().compress(plain, 0, plain.length, snappy, 0, snappy.length);
+    int size = new SnappyJavaCompressor().compress(plain, 0, plain.length, snappy, 0, snappy.length);
     ByteString lz4 = PayloadCompression.compress(Compression.COMPRESSION_LZ4, plain, plain.length);
     List<byte[]> seeds = new ArrayList<>();
     for (byte[] records :

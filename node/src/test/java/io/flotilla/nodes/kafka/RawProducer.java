@@ -156,7 +156,7 @@ final class RawProducer implements AutoCloseable {
             .setProducerEpoch(epoch)
             .setGroupId(group)
             .setMemberId(member)
-            .setGenerationId(generation);
+            .setGenerationIdOrMemberEpoch(generation);
     request
         .topics()
         .add(

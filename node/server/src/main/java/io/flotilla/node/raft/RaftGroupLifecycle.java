@@ -4,8 +4,11 @@ import io.flotilla.node.core.Applied;
 import io.flotilla.node.raft.group.RaftGroupUuids;
 import io.flotilla.node.raft.group.RebuildSource;
 import io.flotilla.node.raft.interceptor.ClosedRaftGroupInterceptor;
+import io.flotilla.node.raft.disk.RaftLogFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -148,11 +151,14 @@ final class RaftGroupLifecycle implements RebuildSwitch.Divisions {
       RaftServer.Division division = division(group);
       RaftLog log = division.getRaftLog();
       RaftGroup members = division.getGroup();
+      Path current = division.getRaftStorage().getStorageDir().getCurrentDir().toPath();
       closedGroups.shut(members.getGroupId()); // Until the group is reopened.
       LogThreads.prepareClose(division);
       manage(
           GroupManagementRequest.newRemove(
               clientId, server.get().getId(), CallIds.next(), members.getGroupId(), false, false));
+      // Ratis would refuse to reopen the group with other members.
+      Files.deleteIfExists(current.resolve(RaftLogFiles.FOUNDERS));
       return new RebuildSwitch.Closed(log.getFlushIndex(), () -> add(members, false));
     } catch (IOException e) {
       throw new UncheckedIOException("group " + group + " cannot be closed", e);

@@ -265,9 +265,8 @@ public final class RaftHost implements AutoCloseable {
 
   /**
    * Adds a group to this node; idempotent. With no peers, the replica does not vote until the
-   * leader adds it. A founder that stopped with an empty log gets its initial configuration again,
-   * and keeps its vote. Ratis stores the configuration only in the log, so a majority of such
-   * founders could never elect a leader.
+   * leader adds it. A founder that stopped before its initial configuration was saved gets it again,
+   * and keeps its vote. Otherwise a majority of such founders could never elect a leader.
    *
    * @param recoveries how often the group was recovered from a single copy
    */
@@ -300,7 +299,7 @@ public final class RaftHost implements AutoCloseable {
     leaderWatch.added(id, List.of(peerId));
   }
 
-  /** Whether the local replica was stopped with an empty log, and so has no configuration. */
+  /** Whether the local replica was stopped with an empty log and no saved configuration. */
   public boolean hasNoConfiguration(long group) {
     return replicas.containsKey(group)
         && applied(group).equals(Applied.NONE)

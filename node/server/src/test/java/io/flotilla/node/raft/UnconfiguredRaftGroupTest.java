@@ -4,6 +4,8 @@ import static io.flotilla.node.raft.RaftNodes.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.node.raft.disk.RaftLogFiles;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -14,8 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A group's initial members can be stopped before it has had a leader. Ratis 3.3.0 stores the
- * members only in the log, which is still empty then. So it would never elect a leader.
+ * A group's initial members can be stopped before it has had a leader. If that is before Ratis has
+ * saved the members, or if Flotilla 0.2.0 wrote the folder, they would never elect one.
  */
 @Tag("long")
 class UnconfiguredRaftGroupTest {
@@ -44,6 +46,7 @@ class UnconfiguredRaftGroupTest {
     for (int id = 1; id <= 3; id++) {
       nodes.open(id, "aa").host.addGroup(GROUP, founders);
       nodes.close(id);
+      Files.delete(nodes.log(id).resolve(RaftLogFiles.FOUNDERS));
     }
 
     for (int id = 1; id <= 3; id++) {
@@ -52,6 +55,20 @@ class UnconfiguredRaftGroupTest {
       nodes.node(id).host.addGroup(GROUP, founders);
       assertThat(nodes.node(id).host.hasNoConfiguration(GROUP)).isFalse();
     }
+
+    assertThat(nodes.count()).isEqualTo(1);
+  }
+
+  @Test
+  void aFounderThatNeverHadALeaderCanBeRecoveredAsTheOnlyMember() throws Exception {
+    for (int id = 1; id <= 3; id++) {
+      nodes.close(id);
+      nodes.wipe(id);
+    }
+    RaftHost host = nodes.open(1, "aa").host;
+    host.addGroup(GROUP, founders);
+
+    host.copies().recover(GROUP, 1);
 
     assertThat(nodes.count()).isEqualTo(1);
   }

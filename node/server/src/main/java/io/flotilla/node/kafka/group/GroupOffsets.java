@@ -163,7 +163,7 @@ record GroupOffsets(KafkaGroupApi groups, TopologyApi topology) {
                 request.groupId(),
                 request.memberId(),
                 request.groupInstanceId(),
-                request.generationId())
+                request.generationIdOrMemberEpoch())
             .build();
     TransactionCommand.Builder add =
         TransactionSteps.command(

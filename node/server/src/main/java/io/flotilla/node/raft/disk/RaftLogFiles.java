@@ -30,6 +30,9 @@ public final class RaftLogFiles {
   /** Ratis' file for the newest configuration entry that was applied, or that a leader sent. */
   static final String MEMBERS = "raft-meta.conf";
 
+  /** Ratis' file for the members that a group was opened with, until {@link #MEMBERS} exists. */
+  public static final String FOUNDERS = "raft-meta.bootstrap";
+
   private RaftLogFiles() {}
 
   private static boolean isLog(Path file) {

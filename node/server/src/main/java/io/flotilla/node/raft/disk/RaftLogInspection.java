@@ -11,6 +11,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Properties;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,6 +57,9 @@ final class RaftLogInspection {
    * Describes the damage; null if there is none. A torn last write is truncated and not reported.
    */
   @Nullable String fault() throws IOException {
+    if (!namesMembers()) {
+      return current + " has a damaged list of members";
+    }
     List<SegmentFile> segments = SegmentFile.in(current);
     boolean begun = !durable.isNothing() || applied >= 0 || !segments.isEmpty();
     if (!begun) {
@@ -71,6 +77,22 @@ final class RaftLogInspection {
               : " has term " + term + ", expected at least " + durable.term());
     }
     return log(segments, term);
+  }
+
+  /** Whether Ratis can read the saved members, if there are any. */
+  private boolean namesMembers() throws IOException {
+    Path members = current.resolve(RaftLogFiles.MEMBERS);
+    Path founders = current.resolve(RaftLogFiles.FOUNDERS);
+    try {
+      if (Files.exists(members)) {
+        return LogEntryProto.parseFrom(Files.readAllBytes(members)).hasConfigurationEntry();
+      }
+      return !Files.exists(founders)
+          || RaftConfigurationProto.parseFrom(Files.readAllBytes(founders)).getPeersCount() > 0;
+    } catch (InvalidProtocolBufferException e) {
+      LOG.debug("the members in {} cannot be read", current, e);
+      return false;
+    }
   }
 
   /** The size of the largest entry that {@link #fault} has read. */

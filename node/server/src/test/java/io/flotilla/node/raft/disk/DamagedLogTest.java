@@ -22,6 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Corrupts the Raft log on one of three replicas, and checks that the damage is found before the
@@ -166,6 +168,14 @@ class DamagedLogTest {
     found(
         after(true, file -> Files.writeString(file, "term=0\nvotedFor=1.aa\n")),
         "raft-meta has term 0, expected");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 9})
+  void aTruncatedListOfMembersIsDetectedInsteadOfKeepingTheNodeDown(int bytes) throws Exception {
+    found(
+        after(true, file -> cut(file.resolveSibling(RaftLogFiles.MEMBERS), bytes)),
+        "damaged list of members");
   }
 
   @Test

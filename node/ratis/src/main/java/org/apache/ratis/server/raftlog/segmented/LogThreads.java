@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
  * Makes the two threads of a Raft log end safely when Ratis 3.3.0 closes the log.
@@ -16,9 +15,6 @@ import org.apache.ratis.server.raftlog.RaftLog;
  *
  * <p>The writer thread gets five minutes to finish its write. Ratis waits for three seconds. Then
  * it closes the file and frees the buffer, even if the thread still uses them.
- *
- * <p>An idle writer thread is woken. It would notice the close only after up to a second, and a
- * node removes its groups one after the other.
  */
 public final class LogThreads {
 
@@ -31,11 +27,10 @@ public final class LogThreads {
     SegmentedRaftLog log = (SegmentedRaftLog) division.getRaftLog();
     log.cacheEviction.close();
     SegmentedRaftLogWorker worker = log.fileLogWorker;
-    worker.workerThreadExecutor = closingExecutor(worker);
+    worker.workerThreadExecutor = patient(worker.workerThreadExecutor);
   }
 
-  private static ExecutorService closingExecutor(SegmentedRaftLogWorker worker) {
-    ExecutorService writer = worker.workerThreadExecutor;
+  private static ExecutorService patient(ExecutorService writer) {
     return new ForwardingExecutorService() {
       @Override
       protected ExecutorService delegate() {
@@ -43,27 +38,9 @@ public final class LogThreads {
       }
 
       @Override
-      public void shutdown() {
-        writer.shutdown();
-        // Ratis has told the thread to end. If the queue is full, the thread is not idle.
-        var unused = worker.queue.offer(new WakeUp());
-      }
-
-      @Override
       public boolean awaitTermination(long timeout, TimeUnit unit) {
         return Uninterruptibles.awaitTerminationUninterruptibly(writer, WRITE_MAX);
       }
     };
-  }
-
-  /** Does nothing. An interrupt would wake the thread, too, but could abort a write. */
-  private static final class WakeUp extends SegmentedRaftLog.Task {
-    @Override
-    void execute() {}
-
-    @Override
-    long getEndIndex() {
-      return RaftLog.INVALID_LOG_INDEX;
-    }
   }
 }

@@ -103,7 +103,7 @@ final class LibraryRules {
           .should()
           .callMethodWhere(
               DescribedPredicate.describe(
-                  "a CompletableFuture chooses the executor (see CommonPool)",
+                  "a CompletableFuture chooses the executor",
                   call ->
                       call.getTargetOwner().isAssignableTo(CompletionStage.class)
                           && call.getName().matches(".*Async|defaultExecutor")

@@ -3,6 +3,7 @@ package io.flotilla.task;
 import io.flotilla.retry.Backoff;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
@@ -32,7 +33,7 @@ public record RetryLoop<E extends Throwable>(
           beforeRetry.accept(fault);
           return true;
         };
-    return new RetryLoop<>(pause, fault -> fault, again, CommonPool.EXECUTOR);
+    return new RetryLoop<>(pause, fault -> fault, again, ForkJoinPool.commonPool());
   }
 
   /** Completes with the first success, or the last error. The attempt may also throw. */

@@ -21,13 +21,13 @@ import io.flotilla.proto.state.v1.AlterBackup;
 import io.flotilla.proto.state.v1.BackupState;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.task.CommonPool;
 import io.flotilla.task.TaskThread;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -317,7 +317,7 @@ public final class Backups implements AutoCloseable {
     return node.router()
         .lease()
         .reach(task.getRevision())
-        .thenComposeAsync(reached -> dispatch(task), CommonPool.EXECUTOR)
+        .thenComposeAsync(reached -> dispatch(task), ForkJoinPool.commonPool())
         .exceptionally(
             fault -> {
               FlotillaException why = BackupPeers.rejection(fault);

@@ -6,11 +6,11 @@ import io.flotilla.proto.internal.v1.SaveTopics;
 import io.flotilla.proto.state.v1.AlterBackup;
 import io.flotilla.proto.state.v1.ClosedTopics;
 import io.flotilla.proto.state.v1.MetadataCommand;
-import io.flotilla.task.CommonPool;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -96,6 +96,7 @@ final class TopicClosings {
     return node.router()
         .proposeHere(MetadataCommand.newBuilder().setAlterBackup(change).build())
         .thenComposeAsync(
-            outcome -> node.router().lease().reach(outcome.getRevision()), CommonPool.EXECUTOR);
+            outcome -> node.router().lease().reach(outcome.getRevision()),
+            ForkJoinPool.commonPool());
   }
 }

@@ -3,6 +3,7 @@ package io.flotilla.node.bucket;
 import com.google.common.base.Strings;
 import com.google.common.base.Throwables;
 import com.google.common.collect.Lists;
+import com.google.common.io.ByteStreams;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.node.config.BackupConfig;
@@ -163,10 +164,7 @@ final class S3Bucket implements Bucket {
     }
     byte[] bytes = new byte[BucketRules.checkedSize(response.contentLength())];
     try {
-      // JDK 17 reports a connection that closes early as the normal end of the body.
-      if (body.readNBytes(bytes, 0, bytes.length) < bytes.length) {
-        throw new IOException("the answer ended early");
-      }
+      ByteStreams.readFully(body, bytes);
     } catch (IOException e) {
       throw RetryableException.create("the download failed", e);
     }

@@ -7,7 +7,6 @@ import io.flotilla.proto.state.v1.DeleteTopic;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.TopicOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.task.CommonPool;
 import io.flotilla.task.Slots;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -17,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -140,7 +140,7 @@ final class TopicCommandQueue {
         proposed
             .orTimeout(RESPONSE_MAX.toMillis(), TimeUnit.MILLISECONDS) // Or the queue could hang.
             .whenCompleteAsync(
-                (outcome, fault) -> answered(next, outcome, fault), CommonPool.EXECUTOR);
+                (outcome, fault) -> answered(next, outcome, fault), ForkJoinPool.commonPool());
   }
 
   private synchronized List<Change> next() {

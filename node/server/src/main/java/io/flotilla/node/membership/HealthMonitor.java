@@ -10,7 +10,6 @@ import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.Condition;
 import io.flotilla.proto.internal.v1.NodeHealth;
 import io.flotilla.proto.internal.v1.NodeReport;
-import io.flotilla.task.CommonPool;
 import io.flotilla.task.TaskThread;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ForkJoinPool;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -214,7 +214,7 @@ public final class HealthMonitor implements AutoCloseable {
             ? verdict.next(figures, others, self.markedDegraded())
             : verdict.next(figures, List.of(), false);
     if (found.getCondition() != health.getCondition()) {
-      CommonPool.EXECUTOR.execute(() -> log(found));
+      ForkJoinPool.commonPool().execute(() -> log(found));
     }
     NodeHealth.Builder next =
         found.toBuilder()

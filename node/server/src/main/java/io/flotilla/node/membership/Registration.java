@@ -13,12 +13,12 @@ import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.NoteNodeStart;
 import io.flotilla.proto.state.v1.RegisterNode;
 import io.flotilla.retry.Backoff;
-import io.flotilla.task.CommonPool;
 import io.flotilla.task.RetryLoop;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
@@ -114,7 +114,7 @@ public final class Registration implements AutoCloseable {
   private void compareAfterRecovery() {
     int now = router.image().recoveries();
     if (recoveries.getAndSet(now) < now) {
-      var unused = CompletableFuture.runAsync(this::compare, CommonPool.EXECUTOR);
+      var unused = CompletableFuture.runAsync(this::compare, ForkJoinPool.commonPool());
     }
   }
 
@@ -176,7 +176,7 @@ public final class Registration implements AutoCloseable {
         && addsEndpoints.compareAndSet(false, true)) {
       var unused =
           CompletableFuture.completedFuture(now)
-              .thenComposeAsync(due -> register(), CommonPool.EXECUTOR)
+              .thenComposeAsync(due -> register(), ForkJoinPool.commonPool())
               .whenComplete((done, stopped) -> addsEndpoints.set(false));
     }
   }

@@ -13,13 +13,13 @@ import io.flotilla.node.raft.group.RaftGroupStatus.Role;
 import io.flotilla.node.raft.group.RaftMemberState;
 import io.flotilla.node.raft.group.ReplicaHealth;
 import io.flotilla.node.raft.ratis.LeaderInfo;
-import io.flotilla.task.CommonPool;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
@@ -121,7 +121,7 @@ public final class Replica {
       // Ratis completes reads while it iterates over them, and a callback may start the next one.
       return (read.isDone()
               ? read
-              : read.whenCompleteAsync((reply, fault) -> {}, CommonPool.EXECUTOR))
+              : read.whenCompleteAsync((reply, fault) -> {}, ForkJoinPool.commonPool()))
           .thenApply(reply -> null);
     } catch (RuntimeException e) { // Ratis 3.3.0 has no connection yet to a new leader.
       return CompletableFuture.failedFuture(e);

@@ -112,8 +112,7 @@ class S3FaultsTest {
 
     assertThat(bucket.get("a")).isEqualTo(TEXT);
     cuts.set(100);
-    // Newer JDKs notice that themselves.
-    assertFault(() -> bucket.get("a")).containsAnyOf("ended early", "Premature EOF");
+    assertFault(() -> bucket.get("a")).contains("Premature EOF");
   }
 
   @Test

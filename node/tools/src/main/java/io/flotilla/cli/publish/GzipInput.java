@@ -55,12 +55,6 @@ final class GzipInput extends GZIPInputStream {
       super(raw);
     }
 
-    /** Java 17 stops after a member if a pipe is empty (JDK-7036144). */
-    @Override
-    public int available() {
-      return 1;
-    }
-
     @Override
     public int read() throws IOException {
       byte[] one = new byte[1];

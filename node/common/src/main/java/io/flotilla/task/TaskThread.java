@@ -44,8 +44,7 @@ public final class TaskThread implements TimedExecutor, AutoCloseable {
         new ScheduledThreadPoolExecutor(
             1,
             work -> {
-              Thread begun = new Thread(work, name);
-              begun.setDaemon(true);
+              Thread begun = daemons(name).newThread(work);
               thread = begun;
               return begun;
             },
@@ -115,11 +114,7 @@ public final class TaskThread implements TimedExecutor, AutoCloseable {
 
   /** Makes daemon threads of that name, for a pool. */
   public static ThreadFactory daemons(String name) {
-    return task -> {
-      Thread thread = new Thread(task, name);
-      thread.setDaemon(true);
-      return thread;
-    };
+    return Thread.ofPlatform().daemon().name(name).factory();
   }
 
   /** Waits up to 10 s for a pool that was shut down. Logs a warning if it still runs. */

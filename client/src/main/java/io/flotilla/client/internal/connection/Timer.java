@@ -16,17 +16,12 @@ public final class Timer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Timer.class);
 
   private final ScheduledThreadPoolExecutor executor =
-      new ScheduledThreadPoolExecutor(1, Timer::thread);
+      new ScheduledThreadPoolExecutor(
+          1, Thread.ofPlatform().daemon().name("flotilla-client-timer").factory());
 
   Timer() {
     executor.setRemoveOnCancelPolicy(true);
     executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-  }
-
-  private static Thread thread(Runnable task) {
-    Thread thread = new Thread(task, "flotilla-client-timer");
-    thread.setDaemon(true);
-    return thread;
   }
 
   public void later(Runnable task, long ms) {

@@ -25,7 +25,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -56,7 +56,8 @@ public final class LeasingWorker implements Worker {
   /** At most one failure of a handler is logged in this time. */
   private static final long LOG_NANOS = Duration.ofSeconds(1).toNanos();
 
-  private static final AtomicInteger THREADS = new AtomicInteger();
+  private static final ThreadFactory THREADS =
+      Thread.ofPlatform().daemon().name("flotilla-worker-", 1).factory();
 
   private final Object monitor = new Object();
   private final WorkOptions options;
@@ -67,7 +68,7 @@ public final class LeasingWorker implements Worker {
   private final WorkerCalls calls;
   private final Settler settler;
   private final Receiver receiver;
-  private final ExecutorService threads = Executors.newCachedThreadPool(LeasingWorker::thread);
+  private final ExecutorService threads = Executors.newCachedThreadPool(THREADS);
   private final AtomicLong loggedNanos = new AtomicLong(System.nanoTime() - LOG_NANOS);
 
   private @Nullable Handler<Lease, ?> handler;
@@ -87,12 +88,6 @@ public final class LeasingWorker implements Worker {
     this.settler = new Settler(calls);
     this.leases = new Leases(options, settler::answer);
     this.receiver = new Receiver(calls, leases);
-  }
-
-  private static Thread thread(Runnable task) {
-    Thread thread = new Thread(task, "flotilla-worker-" + THREADS.incrementAndGet());
-    thread.setDaemon(true);
-    return thread;
   }
 
   /** Whether this thread is in a handler or a listener of a worker. */

@@ -1,6 +1,5 @@
 package io.flotilla.node.budget;
 
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.flotilla.node.model.Time;
 import io.flotilla.task.TaskThread;
 import java.util.ArrayDeque;
@@ -62,7 +61,7 @@ final class Scheduler {
   private final Time time;
   private final ExecutorService pool =
       Executors.newCachedThreadPool(
-          new ThreadFactoryBuilder().setDaemon(true).setNameFormat("flotilla-call-%d").build());
+          Thread.ofPlatform().daemon().name("flotilla-call-", 0).factory());
 
   // The last two callers that have used a permission.
   private volatile Share latest;

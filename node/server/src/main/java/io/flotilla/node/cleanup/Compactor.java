@@ -2,7 +2,6 @@ package io.flotilla.node.cleanup;
 
 import static java.util.Objects.requireNonNull;
 
-import com.google.common.primitives.Ints;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.flotilla.node.core.log.CompactionPlan;
 import io.flotilla.node.core.log.CompactionRules;
@@ -166,7 +165,7 @@ final class Compactor {
     }
     int bytes = job.step.getBytesMax();
     bytes = applyNanos > commitNanos ? bytes / 2 : bytes + bytes / 8;
-    job.step.setBytesMax(Ints.constrainToRange(bytes, STEP_BYTES_MIN, STEP_BYTES_MAX));
+    job.step.setBytesMax(Math.clamp(bytes, STEP_BYTES_MIN, STEP_BYTES_MAX));
     if (job.round.continues(job.partition.state(), outcome.getMore())) {
       requireNonNull(waiting.get(job.partition.raftLog())).add(job);
     } else {

@@ -1,6 +1,5 @@
 package io.flotilla.node.partition;
 
-import com.google.common.primitives.Longs;
 import com.sun.management.OperatingSystemMXBean;
 import io.flotilla.node.model.Time;
 import io.flotilla.proto.state.v1.PartitionCommand;
@@ -134,12 +133,11 @@ final class CommitDelay {
     long average = entryNanos / Math.max(1, entries);
     long network = TimeUnit.MILLISECONDS.toNanos(roundTripMs.getAsLong());
     boolean distant = entries > 0 && network >= 2 * GAP_NANOS_MIN && average < 2 * network;
-    gapNanos =
-        distant ? Longs.constrainToRange(average / PIPELINED_MAX, GAP_NANOS_MIN, NANOS_MAX) : 0;
+    gapNanos = distant ? Math.clamp(average / PIPELINED_MAX, GAP_NANOS_MIN, NANOS_MAX) : 0;
     long inFlight = commandNanos / (now - periodEndNanos + PERIOD_NANOS); // Little's law
     double busy =
         inFlight < SIBLINGS_MIN ? 0 : (cpuLoad.getAsDouble() - LOAD_LOW) / (LOAD_HIGH - LOAD_LOW);
-    long full = Longs.constrainToRange(2 * (distant ? average - network : average), 0, NANOS_MAX);
+    long full = Math.clamp(2 * (distant ? average - network : average), 0, NANOS_MAX);
     intervalNanos = busy > 0 ? (long) (Math.min(1, busy) * (double) full) : 0;
     periodEndNanos = now + PERIOD_NANOS;
     entries = 0;

@@ -3,6 +3,7 @@ package io.flotilla.cli.bench;
 import io.flotilla.client.Event;
 import io.flotilla.client.Position;
 import io.flotilla.client.Producer;
+import io.flotilla.task.TaskThread;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionException;
@@ -74,9 +75,9 @@ public final class LoadGenerator implements AutoCloseable {
           new Semaphore(
               plan.ratePerSecond() > 0 ? OPEN_IN_FLIGHT_MAX : Math.min(plan.inFlight(), 1 << 30));
       rooms.add(room);
-      Thread thread = new Thread(() -> publish(producer, first, room), "bench-producer-" + i);
-      thread.setDaemon(true);
-      threads.add(thread);
+      threads.add(
+          TaskThread.daemons("bench-producer-" + i)
+              .newThread(() -> publish(producer, first, room)));
     }
   }
 

@@ -19,9 +19,7 @@ public final class LiveReader implements AutoCloseable {
   /** Starts reading. Closing the reader also closes the subscriber. */
   public LiveReader(Subscriber subscriber, Consumer<ReceivedEvent> listener) {
     this.subscriber = subscriber;
-    thread = new Thread(() -> read(listener), "live-reader");
-    thread.setDaemon(true);
-    thread.start();
+    thread = Thread.ofPlatform().daemon().name("live-reader").start(() -> read(listener));
   }
 
   /** Whether a failure has ended the reading. */

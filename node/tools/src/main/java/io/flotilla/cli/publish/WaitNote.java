@@ -34,9 +34,7 @@ final class WaitNote implements AutoCloseable {
     this.admin = admin;
     this.terminal = terminal;
     this.patience = patience;
-    Thread thread = new Thread(this::watch, "wait-note");
-    thread.setDaemon(true);
-    thread.start();
+    Thread.ofPlatform().daemon().name("wait-note").start(this::watch);
   }
 
   private void watch() {

@@ -4,6 +4,7 @@ import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.client.ReceivedEvent;
+import io.flotilla.task.TaskThread;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -50,7 +51,7 @@ final class Program {
   private final Watchdog watchdog;
   private final Terminal terminal;
   private final boolean ownsOut;
-  private final Executor pipes = Executors.newCachedThreadPool(Program::thread);
+  private final Executor pipes = Executors.newCachedThreadPool(TaskThread.daemons("command-pipe"));
   private volatile @Nullable RuntimeException outputFailure;
 
   Program(List<String> command, Watchdog watchdog, Printer printer) {
@@ -58,12 +59,6 @@ final class Program {
     this.command = command;
     this.terminal = printer.terminal();
     this.ownsOut = !printer.format().structured();
-  }
-
-  private static Thread thread(Runnable task) {
-    Thread thread = new Thread(task, "command-pipe");
-    thread.setDaemon(true);
-    return thread;
   }
 
   /**

@@ -1,6 +1,5 @@
 package io.flotilla.node.backup.restore;
 
-import com.google.common.primitives.Longs;
 import io.flotilla.node.backup.format.ManifestIndex;
 import io.flotilla.node.backup.format.Waiting;
 import io.flotilla.node.config.HeapShare;
@@ -38,8 +37,7 @@ public record RestoreContext(
     Time time) {
 
   /** This many partitions are imported side by side. Each takes up to 20 MiB of heap. */
-  public static final int WORKERS =
-      (int) Longs.constrainToRange(HeapShare.RESTORE.bytes() / (20 << 20), 1, 16);
+  public static final int WORKERS = Math.clamp(HeapShare.RESTORE.bytes() / (20 << 20), 1, 16);
 
   /** Lets each worker take items until none is left, and waits for all. Throws a worker's fault. */
   <T> void sideBySide(Collection<T> items, Consumer<Iterator<T>> worker) {

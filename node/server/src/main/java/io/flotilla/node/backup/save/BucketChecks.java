@@ -3,7 +3,6 @@ package io.flotilla.node.backup.save;
 import static java.util.Objects.requireNonNull;
 
 import com.google.common.collect.Maps;
-import com.google.common.primitives.Longs;
 import io.flotilla.node.backup.format.ObjectNames;
 import io.flotilla.node.backup.format.SegmentFile;
 import io.flotilla.node.backup.save.LostSegments.Lost;
@@ -337,7 +336,7 @@ public final class BucketChecks {
   /** Queues the objects of the slots that have ended. A backlog is taken in several turns. */
   private void addReads() {
     long now = slot();
-    long first = Longs.constrainToRange(nextSlot, now - SLOTS, now);
+    long first = Math.clamp(nextSlot, now - SLOTS, now);
     long count = Math.min(now - first, slotsATurn);
     if (count > 0) {
       Predicate<String> due = name -> Math.floorMod(name.hashCode() - first, SLOTS) < count;
@@ -351,7 +350,7 @@ public final class BucketChecks {
               reads.add(() -> readBack(one));
             }
           });
-      slotsATurn = Longs.constrainToRange(count * NAMES_MAX / (reads.size() + 1), 1, SLOTS / 10);
+      slotsATurn = Math.clamp(count * NAMES_MAX / (reads.size() + 1), 1, SLOTS / 10);
     }
     nextSlot = first + count;
   }

@@ -13,8 +13,8 @@ import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.retry.ErrorClass;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -36,7 +36,7 @@ public final class TopicsOnDemand {
   private final Audit audit;
 
   @GuardedBy("this")
-  private final Set<String> deleted = new LinkedHashSet<>();
+  private final SequencedSet<String> deleted = new LinkedHashSet<>();
 
   @GuardedBy("this")
   private Set<String> known = Set.of();
@@ -137,9 +137,8 @@ public final class TopicsOnDemand {
     }
     known = image.topics().keySet();
     deleted.removeAll(known);
-    for (Iterator<String> oldest = deleted.iterator(); deleted.size() > DELETED_MAX; ) {
-      oldest.next();
-      oldest.remove();
+    while (deleted.size() > DELETED_MAX) {
+      deleted.removeFirst();
     }
   }
 }

@@ -1,7 +1,6 @@
 package io.flotilla.node.broker.work;
 
 import com.google.common.collect.Lists;
-import com.google.common.primitives.Ints;
 import io.flotilla.batch.KafkaOutput;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
@@ -67,7 +66,7 @@ final class ShareFetch {
             .setGroup(session.group)
             .setWorker(session.member)
             .setMaxJobs(Math.min(limits.records(), WorkChecks.JOBS_MAX))
-            .setWaitMs(Ints.constrainToRange(limits.waitMs(), 1, WorkChecks.WAIT_MS_MAX))
+            .setWaitMs(Math.clamp(limits.waitMs(), 1, WorkChecks.WAIT_MS_MAX))
             .build();
     CompletableFuture<ReceiveResponse> received = new CompletableFuture<>();
     work.enqueue(

@@ -1,6 +1,5 @@
 package io.flotilla.node.coordinator.transaction;
 
-import com.google.common.primitives.Ints;
 import io.flotilla.node.core.transaction.TransactionMachine;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.TransactionNames;
@@ -54,7 +53,7 @@ final class AtomicCalls {
 
     void adaptLimit(long callNanos, int weight) {
       int change = callNanos > SLOW.toNanos() ? -weight : 1;
-      limit = Ints.constrainToRange(limit + change, RUNNING_MIN, RUNNING_MAX);
+      limit = Math.clamp(limit + change, RUNNING_MIN, RUNNING_MAX);
     }
   }
 

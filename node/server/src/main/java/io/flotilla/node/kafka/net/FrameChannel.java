@@ -1,6 +1,5 @@
 package io.flotilla.node.kafka.net;
 
-import com.google.common.primitives.Longs;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.budget.Account;
@@ -162,7 +161,7 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
   private long frameBytesMax() {
     long pool = Math.min(budget.limit(Pool.HEAP), budget.limit(Pool.BUFFERS));
     return loggedIn
-        ? Longs.constrainToRange(pool * 45 / 100, FRAME_BYTES_ALWAYS, FRAME_BYTES_MAX)
+        ? Math.clamp(pool * 45 / 100, FRAME_BYTES_ALWAYS, FRAME_BYTES_MAX)
         : ANONYMOUS_FRAME_BYTES_MAX;
   }
 

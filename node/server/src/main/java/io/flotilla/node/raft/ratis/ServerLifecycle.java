@@ -57,9 +57,8 @@ public final class ServerLifecycle {
    */
   public static void close(RaftServer server) {
     List<RaftServer.Division> groups = groups(server);
-    Thread closing = new Thread(() -> closeAll(server), "flotilla-raft-close");
-    closing.setDaemon(true);
-    closing.start();
+    Thread closing =
+        Thread.ofPlatform().daemon().name("flotilla-raft-close").start(() -> closeAll(server));
     long groupsClosed = 0;
     try {
       while (closing.isAlive()) {

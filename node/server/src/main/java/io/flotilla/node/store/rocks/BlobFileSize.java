@@ -1,6 +1,5 @@
 package io.flotilla.node.store.rocks;
 
-import com.google.common.primitives.Longs;
 
 /**
  * The size of new blob files, which follows the size of the store. A flush writes rows in key
@@ -19,6 +18,6 @@ public final class BlobFileSize {
 
   /** A power of two, so that it rarely changes. */
   public static long of(long storeBytes) {
-    return Longs.constrainToRange(Long.highestOneBit(storeBytes / PARTS), MIN, MAX);
+    return Math.clamp(Long.highestOneBit(storeBytes / PARTS), MIN, MAX);
   }
 }

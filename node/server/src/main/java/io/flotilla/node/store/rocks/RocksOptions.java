@@ -1,6 +1,5 @@
 package io.flotilla.node.store.rocks;
 
-import com.google.common.primitives.Ints;
 import io.flotilla.node.store.Table;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -74,7 +73,7 @@ final class RocksOptions implements AutoCloseable {
         .setMaxBackgroundFlushes(2)
         // One compaction for every four processors: they also run Raft and serve calls.
         .setMaxBackgroundCompactions(
-            Ints.constrainToRange(Runtime.getRuntime().availableProcessors() / 4, 1, 4))
+            Math.clamp(Runtime.getRuntime().availableProcessors() / 4, 1, 4))
         .setMaxSubcompactions(1)
         // Bounded, because the process's file handles are needed for sockets and Raft logs too.
         .setMaxOpenFiles(settings.openFilesMax())

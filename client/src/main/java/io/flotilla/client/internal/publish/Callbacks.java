@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Callbacks {
   private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
-  private static final ThreadLocal<Boolean> RUNNING = new ThreadLocal<>();
+  private static final ScopedValue<Boolean> RUNNING = ScopedValue.newInstance();
 
   /** A callback is blocked after this many checks: a second, without pauses of the process. */
   private static final int CHECKS_MAX = 5;
@@ -67,28 +67,24 @@ public final class Callbacks {
       due = false;
       number = worker;
     }
-    workers.start(() -> work(number));
+    startWorker(number);
+  }
+
+  private void startWorker(long number) {
+    workers.start(() -> ScopedValue.where(RUNNING, true).run(() -> work(number)));
   }
 
   private void work(long number) {
-    boolean outermost = !running();
-    RUNNING.set(true);
-    try {
-      Task task = next(number);
-      while (task != null) {
-        int step;
-        while (worker == number && (step = task.next().getAndIncrement()) < task.steps()) {
-          task.step().accept(step);
-        }
-        task = next(number);
-        if (task != null && workers.hasWaiting()) { // Partitions take turns.
-          workers.start(() -> work(number));
-          return;
-        }
+    Task task = next(number);
+    while (task != null) {
+      int step;
+      while (worker == number && (step = task.next().getAndIncrement()) < task.steps()) {
+        task.step().accept(step);
       }
-    } finally {
-      if (outermost) {
-        RUNNING.remove();
+      task = next(number);
+      if (task != null && workers.hasWaiting()) { // Partitions take turns.
+        startWorker(number);
+        return;
       }
     }
   }
@@ -129,7 +125,7 @@ public final class Callbacks {
 
   /** Whether the current thread is running a callback. */
   public static boolean running() {
-    return RUNNING.get() != null;
+    return RUNNING.isBound();
   }
 
   /** Throws if this thread must not block. */

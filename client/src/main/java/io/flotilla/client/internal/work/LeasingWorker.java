@@ -41,8 +41,8 @@ public final class LeasingWorker implements Worker {
 
   private static final Logger LOG = LoggerFactory.getLogger(LeasingWorker.class);
 
-  /** True in a thread that closing would wait for. */
-  static final ThreadLocal<Boolean> IN_CALLBACK = ThreadLocal.withInitial(() -> false);
+  /** Bound in a thread that closing would wait for. */
+  static final ScopedValue<Boolean> IN_CALLBACK = ScopedValue.newInstance();
 
   private static final Duration FOR_EVER = ChronoUnit.FOREVER.getDuration();
   private static final Duration LAST_RESULTS = Duration.ofSeconds(5);
@@ -92,7 +92,7 @@ public final class LeasingWorker implements Worker {
 
   /** Whether this thread is in a handler or a listener of a worker. */
   public static boolean inCallback() {
-    return IN_CALLBACK.get();
+    return IN_CALLBACK.isBound();
   }
 
   @Override
@@ -221,7 +221,7 @@ public final class LeasingWorker implements Worker {
     if (!threadStarting && mayBegin()) {
       threadStarting = true;
       try {
-        threads.execute(this::work);
+        threads.execute(() -> ScopedValue.where(IN_CALLBACK, true).run(this::work));
       } catch (OutOfMemoryError e) { // The process may have no more threads.
         fail(e);
       }
@@ -234,7 +234,6 @@ public final class LeasingWorker implements Worker {
 
   /** Processes events until none can begin. */
   private void work() {
-    IN_CALLBACK.set(true);
     Handler<Lease, ?> called;
     Lease lease;
     synchronized (monitor) {

@@ -44,13 +44,10 @@ final class Notices {
   }
 
   private static void call(Runnable method) {
-    LeasingWorker.IN_CALLBACK.set(true);
     try {
-      method.run();
+      ScopedValue.where(LeasingWorker.IN_CALLBACK, true).run(method);
     } catch (RuntimeException | Error e) {
       LOG.error("a worker's listener has failed", e);
-    } finally {
-      LeasingWorker.IN_CALLBACK.set(false);
     }
   }
 }

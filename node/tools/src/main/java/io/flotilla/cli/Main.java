@@ -141,15 +141,12 @@ public final class Main {
   }
 
   private static String because(FileSystemException file) {
-    if (file instanceof AccessDeniedException) {
-      return FileAccessAdvice.denied(Path.of(file.getFile()));
-    }
-    if (file instanceof FileAlreadyExistsException) {
-      return "it already exists, and is not a folder";
-    }
-    return file instanceof NoSuchFileException
-        ? "there is no such file"
-        : String.valueOf(file.getReason());
+    return switch (file) {
+      case AccessDeniedException _ -> FileAccessAdvice.denied(Path.of(file.getFile()));
+      case FileAlreadyExistsException _ -> "it already exists, and is not a folder";
+      case NoSuchFileException _ -> "there is no such file";
+      default -> String.valueOf(file.getReason());
+    };
   }
 
   private static int fail(ErrorReport report, Format format, Terminal terminal) {

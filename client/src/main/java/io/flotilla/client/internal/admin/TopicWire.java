@@ -112,14 +112,13 @@ public final class TopicWire {
   static io.flotilla.proto.v1.TopicSettings settings(TopicSettings settings) {
     var wire = io.flotilla.proto.v1.TopicSettings.newBuilder();
     for (Name name : Name.values()) {
-      Object value = settings.get(name);
-      if (value instanceof Duration time) {
+      switch (settings.get(name)) {
+        case null -> {}
         // Saturates on overflow. The cluster rejects values out of range.
-        wire.setField(field(name), TimeUnit.MILLISECONDS.convert(time));
-      } else if (value instanceof Cleanup cleanup) {
-        wire.setCleanup(io.flotilla.proto.v1.Cleanup.valueOf("CLEANUP_" + cleanup.name()));
-      } else if (value != null) {
-        wire.setField(field(name), value);
+        case Duration time -> wire.setField(field(name), TimeUnit.MILLISECONDS.convert(time));
+        case Cleanup cleanup ->
+            wire.setCleanup(io.flotilla.proto.v1.Cleanup.valueOf("CLEANUP_" + cleanup.name()));
+        case Object value -> wire.setField(field(name), value);
       }
     }
     return wire.putAllKafkaSettings(settings.kafka()).build();

@@ -40,21 +40,15 @@ public final class Wire {
 
   public static Position position(StartPosition start) {
     Position.Builder position = Position.newBuilder();
-    if (start instanceof StartPosition.AtOffset at) {
-      return position.setKind(StartFrom.START_FROM_OFFSET).setOffset(at.offset()).build();
+    switch (start) {
+      case StartPosition.Earliest _ -> position.setKind(StartFrom.START_FROM_EARLIEST);
+      case StartPosition.Latest _ -> position.setKind(StartFrom.START_FROM_LATEST);
+      case StartPosition.AtOffset at ->
+          position.setKind(StartFrom.START_FROM_OFFSET).setOffset(at.offset());
+      case StartPosition.AtTime at ->
+          position.setKind(StartFrom.START_FROM_TIME).setTimeUnixMs(at.time().toEpochMilli());
     }
-    if (start instanceof StartPosition.AtTime at) {
-      return position
-          .setKind(StartFrom.START_FROM_TIME)
-          .setTimeUnixMs(at.time().toEpochMilli())
-          .build();
-    }
-    return position
-        .setKind(
-            start instanceof StartPosition.Earliest
-                ? StartFrom.START_FROM_EARLIEST
-                : StartFrom.START_FROM_LATEST)
-        .build();
+    return position.build();
   }
 
   static TopicDescription topic(Topic topic) {

@@ -1,6 +1,7 @@
 package io.flotilla.node.router;
 
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Leader;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -106,17 +107,13 @@ public record LeaderCall(Router router, boolean direct) {
   }
 
   private int otherNode(Route route, String what) {
-    if (route instanceof Route.There there) {
-      if (direct) {
-        throw FlotillaException.notLeader(
-            what + " is served by node " + there.leader().nodeId(), there.leader());
-      }
-      return there.leader().nodeId();
-    }
-    throw FlotillaException.notLeader(
-        route instanceof Route.Nowhere nowhere
-            ? nowhere.why()
-            : what + " is not open on this node yet",
-        null);
+    return switch (route) {
+      case Route.There(Leader leader) when direct ->
+          throw FlotillaException.notLeader(what + " is served by node " + leader.nodeId(), leader);
+      case Route.There(Leader leader) -> leader.nodeId();
+      case Route.Nowhere(String why) -> throw FlotillaException.notLeader(why, null);
+      case Route.Here _ ->
+          throw FlotillaException.notLeader(what + " is not open on this node yet", null);
+    };
   }
 }

@@ -15,6 +15,10 @@ public sealed interface Route {
 
   /** The id of the responsible node, given this node's id; 0 if there is none. */
   default int nodeId(int self) {
-    return this instanceof Here ? self : this instanceof There there ? there.leader().nodeId() : 0;
+    return switch (this) {
+      case Here _ -> self;
+      case There(Leader leader) -> leader.nodeId();
+      case Nowhere _ -> 0;
+    };
   }
 }

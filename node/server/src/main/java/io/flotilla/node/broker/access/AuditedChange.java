@@ -118,22 +118,21 @@ final class AuditedChange {
 
   /** The result of one part of a call that succeeded. */
   private static String result(@Nullable Message reply, int part) {
-    if (reply instanceof CreateTopicsResponse batch && batch.getTopics(part).hasFailure()) {
-      return batch.getTopics(part).getFailure().getMessage();
-    }
-    if (reply instanceof DeleteTopicsResponse batch && batch.getTopics(part).hasFailure()) {
-      return batch.getTopics(part).getFailure().getMessage();
-    }
-    return OK;
+    return switch (reply) {
+      case CreateTopicsResponse batch when batch.getTopics(part).hasFailure() ->
+          batch.getTopics(part).getFailure().getMessage();
+      case DeleteTopicsResponse batch when batch.getTopics(part).hasFailure() ->
+          batch.getTopics(part).getFailure().getMessage();
+      case null, default -> OK;
+    };
   }
 
   private static List<? extends Message> parts(Message request) {
-    if (request instanceof AlterUserRequest change) {
-      return List.of(Passwords.withoutSecrets(change));
-    }
-    if (request instanceof CreateTopicsRequest batch) {
-      return batch.getTopicsList();
-    }
-    return request instanceof DeleteTopicsRequest batch ? batch.getTopicsList() : List.of(request);
+    return switch (request) {
+      case AlterUserRequest change -> List.of(Passwords.withoutSecrets(change));
+      case CreateTopicsRequest batch -> batch.getTopicsList();
+      case DeleteTopicsRequest batch -> batch.getTopicsList();
+      default -> List.of(request);
+    };
   }
 }

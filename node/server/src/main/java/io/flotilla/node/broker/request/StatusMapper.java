@@ -138,21 +138,17 @@ public final class StatusMapper {
   /** Converts any exception to a client error. Internal errors are logged here, and only here. */
   public static FlotillaException rejection(Throwable thrown) {
     Throwable cause = FlotillaException.unwrap(thrown);
-    if (cause instanceof FlotillaException rejection) {
-      return rejection;
-    }
-    if (cause instanceof BadBatchException bad) {
-      return new FlotillaException(bad.reason(), Objects.toString(bad.getMessage()));
-    }
-    if (cause instanceof TimeoutException) {
-      return new FlotillaException(
-          ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED,
-          "the deadline passed before the answer was known; a write may have happened");
-    }
-    if (cause instanceof StatusRuntimeException || cause instanceof StatusException) {
-      return fromPeer(cause);
-    }
-    return unexpected(cause, halting);
+    return switch (cause) {
+      case FlotillaException rejection -> rejection;
+      case BadBatchException bad ->
+          new FlotillaException(bad.reason(), Objects.toString(bad.getMessage()));
+      case TimeoutException _ ->
+          new FlotillaException(
+              ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED,
+              "the deadline passed before the answer was known; a write may have happened");
+      case StatusRuntimeException _, StatusException _ -> fromPeer(cause);
+      default -> unexpected(cause, halting);
+    };
   }
 
   /** In a process that halts, the call has met the fatal error. Another node will serve it. */

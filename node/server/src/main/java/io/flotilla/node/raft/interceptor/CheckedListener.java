@@ -73,18 +73,13 @@ final class CheckedListener<Q, A> extends SimpleForwardingServerCallListener<Q> 
 
   /** The header that all requests between peers share; null for any other message. */
   static @Nullable RaftRpcRequestProto request(Object message) {
-    if (message instanceof AppendEntriesRequestProto append) {
-      return append.getServerRequest();
-    }
-    if (message instanceof RequestVoteRequestProto vote) {
-      return vote.getServerRequest();
-    }
-    if (message instanceof InstallSnapshotRequestProto snapshot) {
-      return snapshot.getServerRequest();
-    }
-    if (message instanceof StartLeaderElectionRequestProto election) {
-      return election.getServerRequest();
-    }
-    return message instanceof ReadIndexRequestProto read ? read.getServerRequest() : null;
+    return switch (message) {
+      case AppendEntriesRequestProto append -> append.getServerRequest();
+      case RequestVoteRequestProto vote -> vote.getServerRequest();
+      case InstallSnapshotRequestProto snapshot -> snapshot.getServerRequest();
+      case StartLeaderElectionRequestProto election -> election.getServerRequest();
+      case ReadIndexRequestProto read -> read.getServerRequest();
+      default -> null;
+    };
   }
 }

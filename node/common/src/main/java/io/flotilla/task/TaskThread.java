@@ -3,7 +3,9 @@ package io.flotilla.task;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -21,6 +23,7 @@ public final class TaskThread implements TimedExecutor, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TaskThread.class);
   private static final Duration END_MAX = Duration.ofSeconds(10);
   private static final Duration FINISH_MAX = Duration.ofSeconds(30);
+  private static final long IDLE_SECONDS_MAX = 30;
   private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
 
   private final String name;
@@ -115,6 +118,25 @@ public final class TaskThread implements TimedExecutor, AutoCloseable {
   /** Makes daemon threads of that name, for a pool. */
   public static ThreadFactory daemons(String name) {
     return Thread.ofPlatform().daemon().name(name).factory();
+  }
+
+  /** Makes virtual threads of that name, for work that waits only for a network. */
+  public static ThreadFactory virtual(String name) {
+    return Thread.ofVirtual().name(name).factory();
+  }
+
+  /** A pool that rejects a task when both limits are reached. Its idle threads end. */
+  public static ThreadPoolExecutor pool(ThreadFactory threads, int runningMax, int waitingMax) {
+    var pool =
+        new ThreadPoolExecutor(
+            waitingMax == 0 ? 0 : runningMax,
+            runningMax,
+            IDLE_SECONDS_MAX,
+            TimeUnit.SECONDS,
+            waitingMax == 0 ? new SynchronousQueue<>() : new LinkedBlockingQueue<>(waitingMax),
+            threads);
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
   }
 
   /** Waits up to 10 s for a pool that was shut down. Logs a warning if it still runs. */

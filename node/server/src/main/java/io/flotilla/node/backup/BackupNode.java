@@ -2,7 +2,6 @@ package io.flotilla.node.backup;
 
 import io.flotilla.node.backup.format.BackupFolder;
 import io.flotilla.node.backup.format.Waiting;
-import io.flotilla.node.bucket.Bucket;
 import io.flotilla.node.bucket.Buckets;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.controller.Controller;
@@ -26,9 +25,6 @@ import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.state.v1.TopicOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
@@ -97,13 +93,7 @@ public record BackupNode(
 
   /** Whether a backup is on the same file system as this node's data. Blocks. */
   boolean isOnDataDisk(BackupFolder folder) {
-    try {
-      Bucket bucket = folder.bucket();
-      return bucket.isFolder()
-          && Files.getFileStore(Path.of(bucket.url())).equals(Files.getFileStore(config.dir()));
-    } catch (IOException e) {
-      return false; // The next request to the folder reports that.
-    }
+    return buckets.isOnDiskOf(folder.bucket(), config.dir());
   }
 
   /** A fault of the bucket may be this node's alone, such as a lost mount. So it names the node. */

@@ -1,5 +1,8 @@
 package io.flotilla.node.backup;
 
+import static io.flotilla.task.TaskThread.daemons;
+import static io.flotilla.task.TaskThread.virtual;
+
 import io.flotilla.node.backup.format.ManifestIndex;
 import io.flotilla.node.backup.restore.RestoreContext;
 import io.flotilla.node.backup.save.Uploads;
@@ -11,9 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 
 /** The thread pools of the backup. A thread exists only while there is work. Thread-safe. */
 final class BackupThreads implements AutoCloseable {
@@ -31,53 +33,52 @@ final class BackupThreads implements AutoCloseable {
   private final List<ExecutorService> all = new ArrayList<>();
 
   /** The steps of a round. Each thread builds one segment in memory. */
-  final Executor groups = pool("flotilla-backup-group", GROUPS_MAX, TASKS_WAITING_MAX);
+  final Executor groups = pool(daemons("flotilla-backup-group"), GROUPS_MAX, TASKS_WAITING_MAX);
 
   /** Rewrites of segments. */
-  final Executor rewrites = pool("flotilla-backup-rewrite", 1, 1);
+  final Executor rewrites = pool(daemons("flotilla-backup-rewrite"), 1, 1);
 
   /** Evictions. They wait for the bucket. */
-  final Executor evictions = pool("flotilla-backup-evict", 1, 1);
+  final Executor evictions = pool(daemons("flotilla-backup-evict"), 1, 1);
 
   /** Searches for lost objects. They wait for the bucket. */
-  final Executor checks = pool("flotilla-backup-check", 1, 1);
+  final Executor checks = pool(daemons("flotilla-backup-check"), 1, 1);
 
   /** Evictions that an operator forces, because the bucket hangs. */
-  final Executor forcedEvictions = pool("flotilla-backup-force", 1, REQUESTS_WAITING_MAX);
+  final Executor forcedEvictions = pool(daemons("flotilla-backup-force"), 1, REQUESTS_WAITING_MAX);
 
   /** Deletions of a Raft group's old objects. */
-  final Executor collections = pool("flotilla-backup-delete", 1, REQUESTS_WAITING_MAX);
+  final Executor collections = pool(daemons("flotilla-backup-delete"), 1, REQUESTS_WAITING_MAX);
 
   /** Operators' requests that use the bucket. */
-  final Executor requests = pool("flotilla-backup-request", REQUESTS_MAX, REQUESTS_WAITING_MAX);
+  final Executor requests =
+      pool(daemons("flotilla-backup-request"), REQUESTS_MAX, REQUESTS_WAITING_MAX);
 
   /** A promotion must not wait behind requests that a hanging bucket holds up. */
-  final Executor promotions = pool("flotilla-promote", 1, REQUESTS_WAITING_MAX);
+  final Executor promotions = pool(daemons("flotilla-promote"), 1, REQUESTS_WAITING_MAX);
 
-  final Executor uploads = pool("flotilla-bucket-put", Uploads.COUNT_MAX, TASKS_WAITING_MAX);
-  final Executor readers = pool("flotilla-bucket-get", ManifestIndex.AHEAD_MAX, TASKS_WAITING_MAX);
+  final Executor uploads =
+      pool(virtual("flotilla-bucket-put"), Uploads.COUNT_MAX, TASKS_WAITING_MAX);
+  final Executor readers =
+      pool(virtual("flotilla-bucket-get"), ManifestIndex.AHEAD_MAX, TASKS_WAITING_MAX);
 
   /** The imports of the restores, and of one verification. */
   final Executor workers =
-      pool("flotilla-import", (RESTORES_MAX + 1) * RestoreContext.WORKERS, TASKS_WAITING_MAX);
+      pool(
+          daemons("flotilla-import"),
+          (RESTORES_MAX + 1) * RestoreContext.WORKERS,
+          TASKS_WAITING_MAX);
 
-  private Executor pool(String name, int threads, int waitingMax) {
-    ThreadPoolExecutor pool =
-        new ThreadPoolExecutor(
-            threads,
-            threads,
-            1,
-            TimeUnit.MINUTES,
-            new LinkedBlockingQueue<>(waitingMax),
-            TaskThread.daemons(name),
-            (task, full) -> {
-              throw full.isShutdown()
-                  ? new FlotillaException(
-                      ErrorReason.ERROR_REASON_SHUTTING_DOWN, "the node is stopping")
-                  : FlotillaException.throttled(
-                      "too many tasks wait for the bucket", Duration.ofSeconds(1));
-            });
-    pool.allowCoreThreadTimeOut(true);
+  private Executor pool(ThreadFactory threads, int runningMax, int waitingMax) {
+    ThreadPoolExecutor pool = TaskThread.pool(threads, runningMax, waitingMax);
+    pool.setRejectedExecutionHandler(
+        (task, full) -> {
+          throw full.isShutdown()
+              ? new FlotillaException(
+                  ErrorReason.ERROR_REASON_SHUTTING_DOWN, "the node is stopping")
+              : FlotillaException.throttled(
+                  "too many tasks wait for the bucket", Duration.ofSeconds(1));
+        });
     all.add(pool);
     return pool;
   }

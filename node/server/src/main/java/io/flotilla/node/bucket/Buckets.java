@@ -2,6 +2,8 @@ package io.flotilla.node.bucket;
 
 import io.flotilla.node.config.BackupConfig;
 import io.flotilla.node.model.FlotillaException;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -55,6 +57,19 @@ public final class Buckets implements AutoCloseable {
     return canonical.startsWith(BackupConfig.S3)
         ? new S3Bucket(s3(), canonical)
         : new FolderBucket(Path.of(canonical), folders);
+  }
+
+  /** Whether a bucket is a folder on the same file system as a file. Blocks like a request. */
+  public boolean isOnDiskOf(Bucket bucket, Path file) {
+    if (!bucket.isFolder()) {
+      return false;
+    }
+    Path root = Path.of(bucket.url());
+    try {
+      return folders.call(root, () -> Files.getFileStore(root).equals(Files.getFileStore(file)));
+    } catch (IOException e) {
+      return false; // The next request to the folder reports that.
+    }
   }
 
   private synchronized S3Connection s3() {

@@ -11,13 +11,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Runs a node's calls to folders on threads of their own. A file system that hangs ignores
+ * Runs a node's calls to folders on platform threads of their own. A file system that hangs ignores
  * interrupts, and would keep the threads that other buckets need. So a caller always returns at the
  * timeout or an interrupt. Thread-safe.
  */
@@ -43,13 +41,7 @@ final class FolderCalls implements AutoCloseable {
   private final Duration timeout;
   private final Multiset<Path> running = ConcurrentHashMultiset.create();
   private final ExecutorService threads =
-      new ThreadPoolExecutor(
-          0,
-          CALLS_MAX,
-          1,
-          TimeUnit.MINUTES,
-          new SynchronousQueue<>(),
-          TaskThread.daemons("flotilla-folder"));
+      TaskThread.pool(TaskThread.daemons("flotilla-folder"), CALLS_MAX, 0);
 
   FolderCalls(Duration timeout) {
     this.timeout = timeout;

@@ -1,6 +1,7 @@
 package io.flotilla.node.bucket;
 
 import io.flotilla.node.config.BackupConfig;
+import io.flotilla.task.TaskThread;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.URI;
@@ -9,8 +10,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -29,9 +28,10 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 
 /**
- * A node's S3 client, which the first request creates. Requests run on threads of their own,
- * because the JDK's HTTP connection ignores interrupts, and the SDK's timeout does not cover the
- * search for credentials. So a caller always returns at the timeout or an interrupt. Thread-safe.
+ * A node's S3 client, which the first request creates. Requests run on virtual threads of their
+ * own, because the SDK's timeout does not cover the search for credentials. So a caller always
+ * returns at the timeout or an interrupt. It then interrupts the request, which closes its socket.
+ * Thread-safe.
  */
 final class S3Connection implements AutoCloseable {
 
@@ -40,18 +40,11 @@ final class S3Connection implements AutoCloseable {
 
   final BackupConfig config;
   private final ExecutorService threads =
-      new ThreadPoolExecutor(
-          0, REQUESTS_MAX, 1, TimeUnit.MINUTES, new SynchronousQueue<>(), S3Connection::thread);
+      TaskThread.pool(TaskThread.virtual("flotilla-s3"), REQUESTS_MAX, 0);
   private volatile @Nullable S3Client client;
 
   S3Connection(BackupConfig config) {
     this.config = config;
-  }
-
-  private static Thread thread(Runnable task) {
-    Thread thread = new Thread(task, "flotilla-s3");
-    thread.setDaemon(true);
-    return thread;
   }
 
   /** Sends a request. The message of a failure is for an operator. */

@@ -27,8 +27,6 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
@@ -44,8 +42,6 @@ final class HttpPort implements AutoCloseable {
 
   /** Each connection uses a file descriptor, and the store needs those too. */
   private static final int CONNECTIONS_MAX = 100;
-
-  private static final long IDLE_SECONDS_MAX = 30;
 
   /**
    * What a port serves.
@@ -68,14 +64,7 @@ final class HttpPort implements AutoCloseable {
   HttpPort(String name, Budget budget) {
     this.name = name;
     this.budget = budget;
-    this.threads =
-        new ThreadPoolExecutor(
-            0,
-            CONNECTIONS_MAX,
-            IDLE_SECONDS_MAX,
-            TimeUnit.SECONDS,
-            new SynchronousQueue<>(),
-            TaskThread.daemons("flotilla-" + name));
+    this.threads = TaskThread.pool(TaskThread.daemons("flotilla-" + name), CONNECTIONS_MAX, 0);
   }
 
   /** Starts listening. The key is the setting of the port, for the error message. */

@@ -22,14 +22,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Future;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads the blocks of evicted segments on its own threads, and keeps them for their readers. No
+ * Loads the blocks of evicted segments on virtual threads, and keeps them for their readers. No
  * method blocks. Thread-safe; one for each node.
  *
  * <p>A block is <i>held</i> from the start of its load until it is read to its end, or for two
@@ -93,7 +91,8 @@ public final class BlockCache implements AutoCloseable {
   private final long bytesMax;
   private final Time time;
   private final Slots capacity;
-  private final ThreadPoolExecutor threads;
+  private final ThreadPoolExecutor threads =
+      TaskThread.pool(TaskThread.virtual("flotilla-evicted-get"), THREADS, Integer.MAX_VALUE);
   private final TaskThread timer =
       new TaskThread("flotilla-evicted-timer", "could not release blocks; retrying");
   private final LongAdder loadedBytes = new LongAdder();
@@ -123,15 +122,6 @@ public final class BlockCache implements AutoCloseable {
     this.bytesMax = bytesMax;
     this.time = time;
     this.capacity = new Slots(bytesMax);
-    this.threads =
-        new ThreadPoolExecutor(
-            THREADS,
-            THREADS,
-            1,
-            TimeUnit.MINUTES,
-            new LinkedBlockingQueue<>(),
-            TaskThread.daemons("flotilla-evicted-get"));
-    threads.allowCoreThreadTimeOut(true);
   }
 
   /** Sets where blocks come from. That source blocks. Call before the first read. */

@@ -2,6 +2,7 @@ package io.flotilla.node.bucket;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.node.config.BackupConfig;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -11,6 +12,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,20 +40,41 @@ class FolderBucketTest extends BucketContract {
     assertThat(root.resolve("mount/backup")).isEmptyDirectory();
   }
 
-  /** Opening a named pipe ignores interrupts, like a call to a file server that is gone. */
+  /**
+   * Opening a named pipe ignores interrupts, like a call to a file server that is gone. There are
+   * more callers than carriers of virtual threads.
+   */
   @Test
   void aFileSystemThatHangsKeepsNoCallersThread() throws Exception {
     Path pipe = root.resolve("hangs");
     assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
     try (FolderCalls calls = new FolderCalls(Duration.ofMillis(300))) {
-      var read = CompletableFuture.runAsync(() -> new FolderBucket(root, calls).get("hangs"));
+      Bucket bucket = new FolderBucket(root, calls);
+      var reads =
+          Stream.generate(
+                  () ->
+                      CompletableFuture.runAsync(
+                          () -> bucket.get("hangs"), Thread::startVirtualThread))
+              .limit(Runtime.getRuntime().availableProcessors() + 1L)
+              .toList();
 
-      assertThat(read)
-          .failsWithin(Duration.ofSeconds(10))
-          .withThrowableThat()
-          .withMessageContaining("the file system has not answered");
+      for (var read : reads) {
+        assertThat(read)
+            .failsWithin(Duration.ofSeconds(10))
+            .withThrowableThat()
+            .withMessageContaining("the file system has not answered");
+      }
     } finally {
       new RandomAccessFile(pipe.toFile(), "rw").close();
+    }
+  }
+
+  @Test
+  void onlyAnExistingFolderIsOnTheDiskOfAFile() {
+    try (Buckets buckets = new Buckets(BackupConfig.defaults())) {
+      assertThat(buckets.isOnDiskOf(bucket(), root)).isTrue();
+      assertThat(buckets.isOnDiskOf(bucket(), Path.of("/dev"))).isFalse();
+      assertThat(buckets.isOnDiskOf(buckets.open(root + "/missing"), root)).isFalse();
     }
   }
 

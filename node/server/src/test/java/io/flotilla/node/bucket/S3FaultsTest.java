@@ -4,6 +4,7 @@ import static io.flotilla.node.bucket.BucketContract.TEXT;
 import static io.flotilla.node.bucket.BucketContract.assertFault;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpExchange;
@@ -14,17 +15,26 @@ import io.flotilla.node.config.ConfigLoader;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import software.amazon.awssdk.services.s3.S3Client;
 
 /** S3 services and proxies that misbehave. A small HTTP server plays them. */
 @Tag("long")
@@ -55,8 +65,11 @@ class S3FaultsTest {
 
   private Bucket served(Duration timeout, HttpHandler handler) {
     server.createContext("/", handler);
-    String endpoint = "http://127.0.0.1:" + server.getAddress().getPort();
-    settings.put("FLOTILLA_BACKUP_S3_ENDPOINT", endpoint);
+    return at(server.getAddress().getPort(), timeout);
+  }
+
+  private Bucket at(int port, Duration timeout) {
+    settings.put("FLOTILLA_BACKUP_S3_ENDPOINT", "http://127.0.0.1:" + port);
     settings.put("FLOTILLA_BACKUP_S3_TIMEOUT", timeout.toSeconds() + "s");
     buckets = new Buckets(ConfigLoader.readBackup(settings));
     return buckets.open("s3://acme/prod");
@@ -95,6 +108,50 @@ class S3FaultsTest {
 
     assertFault(() -> bucket.get("a")).contains("interrupted");
     assertThat(Thread.interrupted()).isTrue();
+  }
+
+  @Test
+  void aRequestThatIsGivenUpClosesItsSocketAtOnce() throws IOException {
+    try (ServerSocket silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
+      Bucket bucket = at(silent.getLocalPort(), Duration.ofMinutes(10));
+      var read = new FutureTask<>(() -> bucket.get("a"));
+      Thread.ofVirtual().start(read);
+      try (Socket request = silent.accept()) {
+        request.setSoTimeout(20_000);
+        assertThat(request.getInputStream().read()).isEqualTo('G');
+
+        read.cancel(true);
+
+        assertThat(request.getInputStream().readAllBytes()).asString(UTF_8).startsWith("ET /acme");
+      }
+    }
+  }
+
+  @Test
+  void atMost256RequestsRunAndNoneHasAPlatformThread() throws Exception {
+    var unused = at(server.getAddress().getPort(), Duration.ofMinutes(1));
+    var running = new CountDownLatch(256);
+    var end = new CompletableFuture<Boolean>();
+    Function<S3Client, Boolean> request =
+        s3 -> {
+          running.countDown();
+          return end.join() && Thread.currentThread().isVirtual();
+        };
+    try (S3Connection connection = new S3Connection(ConfigLoader.readBackup(settings))) {
+      List<Future<Boolean>> answers = new ArrayList<>();
+      while (answers.size() < 256) {
+        answers.add(connection.start(request));
+      }
+      running.await();
+
+      assertThatIOException()
+          .isThrownBy(() -> connection.start(request))
+          .withMessage("256 requests wait for S3");
+      end.complete(true);
+      for (Future<Boolean> answer : answers) {
+        assertThat(connection.await(answer)).isTrue();
+      }
+    }
   }
 
   @Test

@@ -4,6 +4,7 @@ import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.awaitility.Awaitility.await;
 
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
@@ -12,7 +13,9 @@ import io.flotilla.proto.state.v1.SegmentBlock;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -67,5 +70,27 @@ class BlockCacheTest {
     assertThat(get(0, "alice")).hasSize(1);
     assertThat(get(0, "bob")).hasSize(1);
     assertThat(loadsOfFirst).hasValue(1);
+  }
+
+  @Test
+  void sixteenVirtualThreadsLoadAllBlocks() {
+    List<Thread> loaders = new CopyOnWriteArrayList<>();
+    try (BlockCache large = new BlockCache(1 << 30, Time.SYSTEM)) {
+      large.loadFrom(
+          (id, segment, index) -> {
+            loaders.add(Thread.currentThread());
+            end.join();
+            return List.of();
+          });
+      for (int index = 0; index < 20; index++) {
+        var block = new BlockCache.Block(new PartitionId(1, 0), SEGMENT, index);
+        assertThat(large.readAhead(block, "alice")).isTrue();
+      }
+      await().atMost(SOON).until(() -> loaders.size() >= 16);
+      end.complete(null);
+
+      await().atMost(SOON).until(() -> loaders.size() == 20);
+      assertThat(Set.copyOf(loaders)).hasSize(16).allMatch(Thread::isVirtual);
+    }
   }
 }

@@ -29,7 +29,7 @@ import java.util.function.Consumer;
  */
 public final class OfflineBackups implements AutoCloseable {
   private final ExecutorService threads =
-      Executors.newCachedThreadPool(TaskThread.daemons("flotilla-bucket-get"));
+      Executors.newThreadPerTaskExecutor(TaskThread.virtual("flotilla-bucket-get"));
   private final Buckets buckets;
   private final BackupSources sources;
 

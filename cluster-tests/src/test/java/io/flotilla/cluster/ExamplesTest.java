@@ -90,7 +90,7 @@ class ExamplesTest {
   private static String run(Class<?> example) {
     Path examples = NodeProcess.home().resolve("client/target/test-classes");
     List<String> command = new ArrayList<>(List.of(JAVA, "-XX:TieredStopAtLevel=1"));
-    command.addAll(Build.archiveFlags()); // The archive has the client's classes, too.
+    command.addAll(Build.cacheFlags()); // The cache has the client's classes, too.
     command.addAll(List.of("-cp", Build.classPath() + File.pathSeparator + examples));
     command.addAll(List.of(example.getName(), cluster.servers()));
     Script.Result result =

@@ -12,7 +12,6 @@ import io.flotilla.node.FlotillaNode;
 import io.flotilla.node.HostNames;
 import io.flotilla.node.Joining;
 import io.flotilla.node.RemovedNodeException;
-import io.flotilla.node.UnusedMemory;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.config.ConfigException;
 import io.flotilla.node.config.ConfigLoader;
@@ -96,7 +95,6 @@ public final class NodeMain {
       ClusterFileFetch.ifMissing(loaded.config(), environment);
       NodeConfig config = Joining.complete(loaded.config());
       ExternalProxySelector.install(config);
-      UnusedMemory.keepReleasing();
       run(config);
     } catch (ConfigException e) {
       System.err.println("error: cannot start with " + e.getMessage());

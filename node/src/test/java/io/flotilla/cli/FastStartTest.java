@@ -21,7 +21,7 @@ final class FastStartTest {
   private static final Pattern LOADED = Pattern.compile("\\[class,load\\] (\\S+) source:");
 
   /**
-   * A class loads in about 0.2 ms with the class-data archive, and several times slower without.
+   * A class loads in about 0.2 ms with the ahead-of-time cache, and several times slower without.
    */
   private static final int CLASSES_MAX = 1_700;
 

@@ -14,7 +14,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The jars and class-data archives that nodes and commands run from. The start script builds them
+ * The jars and ahead-of-time caches that nodes and commands run from. The start script builds them
  * once for all tests, so the build does not count towards any test's time limit. Thread-safe.
  */
 public final class Build {
@@ -28,7 +28,7 @@ public final class Build {
   public static synchronized Path prepare() {
     if (lib == null) {
       Path home = NodeProcess.home();
-      // Another JVM of the same run would create the same archives.
+      // Another JVM of the same run would create the same caches.
       Path lockFile = home.resolve("cluster-tests/target/prepare.lock");
       try (FileChannel file =
               FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -43,16 +43,17 @@ public final class Build {
     return lib;
   }
 
-  /** Java's flags for a node's archive, and those of {@code node.jvm} that it depends on. */
-  public static List<String> archiveFlags() {
-    Path archive = prepare().resolve("node-" + Runtime.version().feature() + ".jsa");
+  /** Java's flags for a node's cache, and those of {@code node.jvm} that it depends on. */
+  public static List<String> cacheFlags() {
     return List.of(
         "--enable-native-access=ALL-UNNAMED",
+        "--sun-misc-unsafe-memory-access=allow",
         "-Djdk.util.jar.version=21",
-        "-XX:SharedArchiveFile=" + archive);
+        "-Xlog:aot=off",
+        "-XX:AOTCache=" + prepare().resolve("node-" + Runtime.version() + ".aot"));
   }
 
-  /** The same class path as in the start script, which the class-data archives require. */
+  /** The same class path as in the start script, which the ahead-of-time caches require. */
   public static String classPath() {
     return classPath(prepare());
   }

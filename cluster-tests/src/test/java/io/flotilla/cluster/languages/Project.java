@@ -64,9 +64,9 @@ record Project(Language language, Path folder, Map<String, String> environment) 
                 HOME + "/proto/package",
                 "LIB",
                 Build.prepare().toString(),
-                // A node's class-data archive has the classes of gRPC and of the stubs.
+                // A node's ahead-of-time cache has the classes of gRPC and of the stubs.
                 "JAVA_FLAGS",
-                "-XX:TieredStopAtLevel=1 " + String.join(" ", Build.archiveFlags()),
+                "-XX:TieredStopAtLevel=1 " + String.join(" ", Build.cacheFlags()),
                 "JAVA_HOME",
                 System.getProperty("java.home"),
                 // Unbuffered, Python drops the rest of a write that a signal interrupts.

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads a node's settings from a YAML file. An environment variable overrides each key, for example
  * {@code FLOTILLA_NODE_DIR} for {@code node.dir}. Lists are separated by commas. Unknown keys are
- * refused. Used by Main, ConfigCheck and ArchiveRun.
+ * refused. Used by Main, ConfigCheck and TrainingRun.
  */
 public final class ConfigLoader {
 

@@ -16,12 +16,6 @@ final class NodeJvm {
 
   private static final String EXTRA = "FLOTILLA_JAVA_OPTS";
 
-  /**
-   * From this Java version on, the use of Unsafe by libraries causes a warning unless it is
-   * allowed.
-   */
-  private static final int WARNS_OF_UNSAFE = 24;
-
   /** Local nodes share their machine. This direct memory is enough for 210 Raft groups. */
   private static final List<String> SMALL = List.of("-Xmx512m", "-XX:MaxDirectMemorySize=512m");
 
@@ -33,25 +27,22 @@ final class NodeJvm {
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(server.jvmFlags());
     command.addAll(SMALL);
-    if (Runtime.version().feature() >= WARNS_OF_UNSAFE) {
-      command.add("--sun-misc-unsafe-memory-access=allow");
-    }
     String extra = environment.getOrDefault(EXTRA, "").strip();
     if (!extra.isEmpty()) {
       command.addAll(Arrays.asList(extra.split("\\s+")));
     }
     String classPath = System.getProperty("java.class.path");
-    Path archive = archive(classPath);
-    if (Files.exists(archive)) {
-      command.add("-XX:SharedArchiveFile=" + archive);
+    Path cache = cache(classPath);
+    if (Files.exists(cache)) {
+      command.add("-XX:AOTCache=" + cache);
     }
     command.addAll(List.of("-cp", classPath, server.mainClass(), "--config", config.toString()));
     return command;
   }
 
-  /** The CDS archive next to our jar. The build creates one for each Java version. */
-  private static Path archive(String classPath) {
+  /** The ahead-of-time cache next to our jar. The start script creates one for each Java build. */
+  private static Path cache(String classPath) {
     Path first = Path.of(classPath.split(File.pathSeparator, 2)[0]);
-    return first.resolveSibling("node-" + Runtime.version().feature() + ".jsa");
+    return first.resolveSibling("node-" + Runtime.version() + ".aot");
   }
 }

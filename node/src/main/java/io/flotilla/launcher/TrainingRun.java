@@ -34,27 +34,30 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The training run for a node's class data sharing archive (JEP 350), which halves the CPU time of
- * startup. It starts three nodes in a temporary folder and passes one event through them. One node
- * alone would not load the replication classes. Java writes the archive when the process exits.
+ * The training run for a node's ahead-of-time cache, which halves the CPU time of startup. It
+ * starts three nodes in a temporary folder and passes events through them. One node alone would not
+ * load the replication classes. Java records the classes and the profiles of hot methods.
  *
- * <p>No Kafka client connects. Kafka's message classes would enlarge the archive for all nodes,
- * also for those without a Kafka port.
+ * <p>No Kafka client connects. Kafka's message classes would take memory in all nodes, also in
+ * those without a Kafka port.
  */
-public final class ArchiveRun {
+public final class TrainingRun {
 
   private static final String TOPIC = "first";
+
+  /** How long events flow, so that their methods get profiles. */
+  private static final Duration LOAD = Duration.ofSeconds(8);
 
   /** A timeout, so that the training run cannot hang. */
   private static final long SECONDS_MAX = 60;
 
-  private ArchiveRun() {}
+  private TrainingRun() {}
 
   public static void main(String[] ignored)
       throws IOException, InterruptedException, ExecutionException {
     CompletableFuture.delayedExecutor(SECONDS_MAX, TimeUnit.SECONDS)
         .execute(() -> Runtime.getRuntime().halt(1));
-    Path folder = Files.createTempDirectory("flotilla-archive-");
+    Path folder = Files.createTempDirectory("flotilla-training-");
     ClusterFile cluster = ClusterFile.create(Instant.now());
     cluster.write(folder.resolve(ClusterFile.NAME));
 
@@ -63,9 +66,9 @@ public final class ArchiveRun {
             .mapToObj(id -> id + "@127.0.0.1:" + FreePorts.take() + ":" + FreePorts.take())
             .collect(Collectors.joining(","));
     NodeConfig config = configure(folder, 1, members);
-    try (FlotillaNode first = new FlotillaNode(config, ArchiveRun::fail);
-        FlotillaNode second = new FlotillaNode(configure(folder, 2, members), ArchiveRun::fail);
-        FlotillaNode third = new FlotillaNode(configure(folder, 3, members), ArchiveRun::fail)) {
+    try (FlotillaNode first = new FlotillaNode(config, TrainingRun::fail);
+        FlotillaNode second = new FlotillaNode(configure(folder, 2, members), TrainingRun::fail);
+        FlotillaNode third = new FlotillaNode(configure(folder, 3, members), TrainingRun::fail)) {
       startTogether(List.of(first, second, third));
       String server = DisplayFormat.address(config.self().host(), config.self().grpcPort());
       useOnce(server, cluster);
@@ -133,15 +136,20 @@ public final class ArchiveRun {
     FlotillaClient.Builder administrator =
         FlotillaClient.builder(server)
             .trust(cluster.trust())
-            .token(() -> cluster.adminToken("archive", Instant.now()));
+            .token(() -> cluster.adminToken("training", Instant.now()));
     SubscribeOptions earliest =
         SubscribeOptions.builder().topic(TOPIC).from(StartPosition.earliest()).build();
     try (FlotillaClient client = administrator.build();
         Producer producer = client.producer()) {
       client.admin().createTopic(NewTopic.of(TOPIC, 1));
-      producer.publish(TOPIC, Event.of("first ".repeat(200))).join();
       try (Subscriber subscriber = client.subscribe(earliest)) {
-        var unused = subscriber.poll(Duration.ofSeconds(SECONDS_MAX));
+        long end = System.nanoTime() + LOAD.toNanos();
+        for (int round = 0; round == 0 || System.nanoTime() - end < 0; round++) {
+          for (int i = round % 4 == 0 ? 200 : 1; i > 0; i--) {
+            var unused = producer.publish(TOPIC, Event.of("first ".repeat(200)));
+          }
+          var unused = subscriber.poll(Duration.ofSeconds(SECONDS_MAX));
+        }
       }
     }
   }

@@ -29,12 +29,12 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The training run for the command line's class data sharing (CDS) archive, which shortens JVM
+ * The training run for the command line's ahead-of-time cache, which shortens JVM
  * startup. The start script runs it once for each build. It prints nothing, changes nothing, and
  * needs no cluster. It calls a closed port, and then a small built-in server that has one topic.
  * That loads the classes for connecting and for reading a response.
  */
-final class CommandArchiveRun {
+final class CommandTrainingRun {
 
   private static final String NOBODY = "127.0.0.1:1";
 
@@ -60,7 +60,7 @@ final class CommandArchiveRun {
     }
   }
 
-  private CommandArchiveRun() {}
+  private CommandTrainingRun() {}
 
   public static void main(String[] ignored) throws IOException {
     Terminal nowhere = terminal(Map.of());
@@ -103,7 +103,7 @@ final class CommandArchiveRun {
 
   /** Runs a command over TLS, to load the classes that a login needs. */
   private static void askEncrypted() throws IOException {
-    Path folder = Files.createTempDirectory("flotilla-archive-");
+    Path folder = Files.createTempDirectory("flotilla-training-");
     Path file = folder.resolve(ClusterFile.NAME);
     try {
       ClusterFile cluster = ClusterFile.create(Instant.now());

@@ -2,8 +2,6 @@ package io.flotilla.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
@@ -31,6 +29,8 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Tests the chart's first container against a fake Kubernetes API server. */
 class CertsSecretTest {
@@ -51,14 +51,17 @@ class CertsSecretTest {
       assertThat(pod("second", api, EXAMPLE + " -o json")).contains("false").endsWith("exit 0");
       JsonNode secret = Objects.requireNonNull(secrets.get("prod-flotilla-cluster"));
       Path first = folder.resolve("first");
-      assertThat(first).hasContent(secret.path("cluster.pem").asText());
-      assertThat(secret.path("metrics-token").asText())
+      assertThat(first).hasContent(secret.path("cluster.pem").asString());
+      assertThat(secret.path("metrics-token").asString())
           .isEqualTo(ClusterFile.read(first).metricsToken());
 
       Files.writeString(folder.resolve("token"), "other");
       assertThat(pod("forbidden", api, EXAMPLE))
           .contains("403: secrets is forbidden")
           .doesNotEndWith("exit 0");
+
+      Files.writeString(folder.resolve("namespace"), "unknown"); // The answer is a page of HTML.
+      assertThat(pod("lost", api, EXAMPLE)).contains("cannot create the Secret").endsWith("exit 1");
 
       Files.writeString(folder.resolve("ca.crt"), ClusterFile.read(first).caPem());
       assertThat(pod("misled", api, EXAMPLE)).contains("cannot create").doesNotContain("forbidden");
@@ -108,10 +111,10 @@ class CertsSecretTest {
 
   private void create(HttpExchange call) throws IOException {
     try (call) {
-      JsonNode secret = new ObjectMapper().readTree(call.getRequestBody());
+      JsonNode secret = JsonMapper.shared().readTree(call.getRequestBody());
       if ("Bearer allowed".equals(call.getRequestHeaders().getFirst("Authorization"))) {
         JsonNode before =
-            secrets.putIfAbsent(secret.at("/metadata/name").asText(), secret.get("stringData"));
+            secrets.putIfAbsent(secret.at("/metadata/name").asString(), secret.get("stringData"));
         call.sendResponseHeaders(before == null ? 201 : 409, 0);
       } else {
         call.sendResponseHeaders(403, 0);

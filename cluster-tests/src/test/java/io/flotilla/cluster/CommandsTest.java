@@ -4,9 +4,6 @@ import static io.flotilla.junit.Timeouts.SOON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.cli.Main;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.client.Event;
@@ -37,6 +34,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Runs get, search, top and --watch on a real node, and compares their results with a plain list.
@@ -47,7 +46,7 @@ class CommandsTest {
   private static final int QUERIES = Integer.getInteger("flotilla.queries", 40);
   private static final int KEYS = 25;
   private static final int PARTITIONS = 3;
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final JsonMapper JSON = JsonMapper.shared();
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(1).withHttp();
 
@@ -173,7 +172,7 @@ class CommandsTest {
     List<String> found = new ArrayList<>();
     for (String line : response.lines().filter(each -> each.startsWith("data: [")).toList()) {
       JSON.readTree(line.substring("data: ".length()))
-          .forEach(row -> found.add(row.get("p").asInt() + "@" + row.get("o").asText()));
+          .forEach(row -> found.add(row.get("p").asInt() + "@" + row.get("o").asString()));
     }
     assertThat(response).contains("\"ended\":\"done\"");
     return found;
@@ -207,10 +206,10 @@ class CommandsTest {
     assertThat(samples).hasSize(2);
     assertThat(samples.get(0).at("/nodes/0/published_per_second").isNull()).isTrue();
     assertThat(samples.get(1).at("/nodes/0/published_per_second").isNumber()).isTrue();
-    assertThat(samples.get(1).at("/nodes/0/state").asText()).isEqualTo("up");
-    assertThat(samples.get(1).get("topics").findValuesAsText("topic")).contains("busy");
+    assertThat(samples.get(1).at("/nodes/0/state").asString()).isEqualTo("up");
+    assertThat(samples.get(1).get("topics").findValuesAsString("topic")).contains("busy");
     JsonNode group = samples.get(1).at("/groups/0");
-    assertThat(group.get("group").asText()).isEqualTo("slow");
+    assertThat(group.get("group").asString()).isEqualTo("slow");
     assertThat(group.get("lag_events").asLong()).isBetween(EVENTS - 100L, EVENTS - 1L);
     assertThat(group.get("lag_ms").asLong()).isPositive();
 
@@ -221,15 +220,15 @@ class CommandsTest {
         SOON,
         () -> overview().at("/worst/0/lagEvents").asLong() == lag);
     JsonNode overview = overview();
-    assertThat(overview.at("/worst/0/name").asText()).isEqualTo("slow");
+    assertThat(overview.at("/worst/0/name").asString()).isEqualTo("slow");
     assertThat(overview.at("/worst/0/lagMs").isNumber()).isTrue();
     Map<String, Long> events = new HashMap<>();
     for (JsonNode topic : samples.get(1).get("topics")) {
-      events.put(topic.get("topic").asText(), topic.get("events").asLong());
+      events.put(topic.get("topic").asString(), topic.get("events").asLong());
     }
     assertThat(overview.get("busiest")).isNotEmpty();
     for (JsonNode topic : overview.get("busiest")) {
-      assertThat(events).containsEntry(topic.get("name").asText(), topic.get("events").asLong());
+      assertThat(events).containsEntry(topic.get("name").asString(), topic.get("events").asLong());
     }
   }
 
@@ -250,19 +249,11 @@ class CommandsTest {
     Process process = builder.start();
     try {
       Await.until("two samples", SOON, () -> Files.readAllLines(out).size() >= 2);
-      assertThat(Files.readAllLines(out).subList(0, 2).stream().map(CommandsTest::read))
+      assertThat(Files.readAllLines(out).subList(0, 2).stream().map(JSON::readTree))
           .allMatch(JsonNode::isArray);
     } finally {
       process.destroy();
       process.waitFor(SOON.toSeconds(), TimeUnit.SECONDS);
-    }
-  }
-
-  private static JsonNode read(String line) {
-    try {
-      return JSON.readTree(line);
-    } catch (JsonProcessingException e) {
-      throw new IllegalArgumentException(line, e);
     }
   }
 

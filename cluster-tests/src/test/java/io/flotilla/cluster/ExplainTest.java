@@ -3,8 +3,6 @@ package io.flotilla.cluster;
 import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
@@ -20,6 +18,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * {@code flotilla explain} and {@code cluster health} name the faults injected into a cluster, and
@@ -67,9 +67,9 @@ class ExplainTest {
         "node 3 at ",
         "start it on the same folder");
     JsonNode json =
-        new ObjectMapper()
+        JsonMapper.shared()
             .readTree(flotilla("doctor", "--partition", "orders-0", "-o", "json").output());
-    assertThat(json.get("result").asText()).isEqualTo("fail");
+    assertThat(json.get("result").asString()).isEqualTo("fail");
     assertThat(json.get("partition").get("writable").asBoolean()).isFalse();
     for (JsonNode replica : json.get("partition").get("replicas")) {
       assertThat(replica.get("silent_ms").isNull())
@@ -135,8 +135,9 @@ class ExplainTest {
         .contains("bills-0: the group has no members; 3 events wait for ")
         .contains("flotilla subscribe bills --group billing");
     JsonNode json =
-        new ObjectMapper().readTree(flotilla("explain", "group", "billing", "-o", "json").output());
-    assertThat(json.get("partitions").get(0).get("standing").asText()).isEqualTo("no_members");
+        JsonMapper.shared()
+            .readTree(flotilla("explain", "group", "billing", "-o", "json").output());
+    assertThat(json.get("partitions").get(0).get("standing").asString()).isEqualTo("no_members");
 
     Script.Result unknown = flotilla("explain", "group", "nobody");
     assertThat(unknown.exitCode()).isEqualTo(1);

@@ -1,12 +1,8 @@
 package io.flotilla.cluster;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.base.Suppliers;
 import com.google.common.collect.Streams;
 import io.flotilla.cluster.harness.Deployment;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -14,6 +10,8 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** An example from a help text: its arguments as a shell would pass them, and its kind. */
 record HelpExample(String text) {
@@ -59,19 +57,14 @@ record HelpExample(String text) {
 
   /** The examples of the command that this help command names, and of its subcommands. */
   private static Stream<HelpExample> below(String help) {
-    JsonNode command;
-    try {
-      command = new ObjectMapper().readTree(Deployment.done("", help + " -o json"));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    JsonNode command = JsonMapper.shared().readTree(Deployment.done("", help + " -o json"));
     return Stream.concat(
         texts(command.get("examples")).map(HelpExample::new),
         texts(command.get("subcommands")).flatMap(name -> below(help + " " + name)));
   }
 
   private static Stream<String> texts(JsonNode array) {
-    return Streams.stream(array).map(JsonNode::asText);
+    return Streams.stream(array).map(JsonNode::asString);
   }
 
   Kind kind() {

@@ -3,8 +3,6 @@ package io.flotilla.cluster;
 import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.github.luben.zstd.Zstd;
 import io.flotilla.ca.ClusterFile;
 import io.flotilla.cli.Main;
@@ -40,6 +38,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Runs every example of every help text and checks its effect, on three nodes if it needs a
@@ -240,7 +240,7 @@ class HelpExamplesTest {
         flotilla("user", "delete", "billing", "--yes"); // Fails if it does not exist.
         if (!example.text().contains("user create billing")) {
           Run created = flotilla("user", "create", "billing", "--publish", "orders*", "-o", "json");
-          token = new ObjectMapper().readTree(created.out()).path("token").asText();
+          token = JsonMapper.shared().readTree(created.out()).path("token").asString();
         }
       }
       if (example.words().contains("import")) {
@@ -381,7 +381,7 @@ class HelpExamplesTest {
   }
 
   private JsonNode place(int node) throws IOException {
-    return new ObjectMapper()
+    return JsonMapper.shared()
         .readTree(folder.resolve("flotilla-data/cluster.json").toFile())
         .get("nodes")
         .get(node - 1);

@@ -3,7 +3,6 @@ package io.flotilla.cluster;
 import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
@@ -16,6 +15,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Tests the command line in shell pipelines, with readers that exit early and with slow readers.
@@ -47,7 +47,7 @@ class PipesTest {
 
   private static long committed(String group) throws Exception {
     String response = String.join("", shell("./flotilla group describe " + group + " -o json"));
-    return new ObjectMapper().readTree(response).at("/partitions/0/committed").asLong();
+    return JsonMapper.shared().readTree(response).at("/partitions/0/committed").asLong();
   }
 
   /** Use case: subscribe --group g | head -3. */

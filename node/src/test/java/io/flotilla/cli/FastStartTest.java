@@ -34,7 +34,7 @@ final class FastStartTest {
           "com.google.protobuf",
           "ch.qos.logback",
           "org.slf4j",
-          "com.fasterxml.jackson.databind",
+          "tools.jackson.databind",
           "com.github.luben");
 
   @Test
@@ -55,7 +55,7 @@ final class FastStartTest {
         .noneMatch(name -> name.startsWith("org.rocksdb"))
         .noneMatch(name -> name.startsWith("io.flotilla.node"))
         .noneMatch(name -> name.startsWith("ch.qos.logback"))
-        .noneMatch(name -> name.startsWith("com.fasterxml.jackson.databind"));
+        .noneMatch(name -> name.startsWith("tools.jackson.databind"));
   }
 
   private static List<String> loadedBy(String... args) throws Exception {

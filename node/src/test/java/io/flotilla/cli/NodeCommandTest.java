@@ -2,8 +2,6 @@ package io.flotilla.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +10,8 @@ import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** A configuration is validated without starting a node, and without using data or ports. */
 final class NodeCommandTest {
@@ -64,23 +64,22 @@ final class NodeCommandTest {
             "-o",
             "json");
 
-    JsonNode json = new ObjectMapper().readTree(run.out());
+    JsonNode json = JsonMapper.shared().readTree(run.out());
     assertThat(json.path("node").asInt()).isEqualTo(2);
-    assertThat(json.path("rack").asText()).isEqualTo("zone-a");
+    assertThat(json.path("rack").asString()).isEqualTo("zone-a");
     assertThat(json.path("nodes")).hasSize(3);
     assertThat(json.path("settings"))
-        .anySatisfy(
-            one -> {
-              assertThat(one.path("key").asText()).isEqualTo("memory.store");
-              assertThat(one.path("value").asText()).isEqualTo("64MiB");
-              assertThat(one.path("origin").asText()).isEqualTo("line 5");
-            });
+        .anySatisfy(one -> {
+          assertThat(one.path("key").asString()).isEqualTo("memory.store");
+          assertThat(one.path("value").asString()).isEqualTo("64MiB");
+          assertThat(one.path("origin").asString()).isEqualTo("line 5");
+        });
     assertThat(json.path("memory").path("store_bytes").asLong()).isEqualTo(64 << 20);
     assertThat(json.path("memory").path("heap_bytes").asLong())
         .isEqualTo(Runtime.getRuntime().maxMemory());
     assertThat(json.path("warnings"))
         .as("what does not fit is said, and does not forbid the start")
-        .anySatisfy(one -> assertThat(one.asText()).contains("memory.raft-cache", "raise -Xmx"));
+        .anySatisfy(one -> assertThat(one.asString()).contains("memory.raft-cache", "raise -Xmx"));
   }
 
   @Test

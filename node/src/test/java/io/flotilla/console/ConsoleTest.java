@@ -190,6 +190,8 @@ class ConsoleTest {
             post("/api/actions/move-leader", JSON, "{\"topic\":\"a\",\"partition\":0,\"node\":0}")
                 .body())
         .contains("node must be a whole number from 1 to");
+    String odd = "{\"name\":\"a\",\"settings\":{\"retention.time\":1e30,\"cleanup\":[]}} more";
+    assertThat(post("/api/actions/create-topic", JSON, odd).body()).contains("cleanup must be");
     assertThat(post("/api/actions/dance", JSON, "{}").statusCode()).isEqualTo(404);
     assertThat(post("/api/actions/publish", JSON, "\"" + "x".repeat(3 << 20)).statusCode())
         .isEqualTo(413);

@@ -4,8 +4,6 @@ import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.ca.ClusterFile;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
@@ -54,6 +52,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Hostile clients attack a secured node, before and after they log in. While their connections are
@@ -98,7 +98,7 @@ class BadTlsTest {
     tls.init(null, new TrustManager[] {cluster.trust()}, null);
     browser = HttpClient.newBuilder().sslContext(tls).build();
     Path data = folder.resolve("data");
-    ports = new ObjectMapper().readTree(data.resolve("cluster.json").toFile());
+    ports = JsonMapper.shared().readTree(data.resolve("cluster.json").toFile());
     port = URI.create("//" + node.server()).getPort();
     log = data.resolve("node-1/log.txt");
     try (FlotillaClient admin = node.client()) {

@@ -4,7 +4,6 @@ import static io.flotilla.junit.Timeouts.SOON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.ca.ClusterFile;
 import io.flotilla.client.Cleanup;
@@ -53,6 +52,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Valid batches of a few kilobytes that take megabytes later, on a node with a small heap. */
 @Tag("campaign")
@@ -155,7 +155,7 @@ class CostlyBatchesTest {
   }
 
   private static HttpRequest.Builder console(String path) throws IOException {
-    var ports = new ObjectMapper().readTree(folder.resolve("data/cluster.json").toFile());
+    var ports = JsonMapper.shared().readTree(folder.resolve("data/cluster.json").toFile());
     String login = Base64.getEncoder().encodeToString(("mallory:" + token).getBytes(UTF_8));
     return HttpRequest.newBuilder(
             URI.create("https://localhost:" + ports.findValue("console_port") + "/api/" + path))

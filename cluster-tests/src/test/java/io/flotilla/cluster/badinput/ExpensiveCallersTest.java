@@ -2,8 +2,6 @@ package io.flotilla.cluster.badinput;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.ca.ClusterFile;
@@ -60,6 +58,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Hostile callers send a node with a small heap what costs it the most. A publisher has the same
@@ -138,17 +138,16 @@ class ExpensiveCallersTest {
     ExecutorService strangers = Executors.newCachedThreadPool();
     for (int i = 0; i < 20; i++) {
       var unused =
-          strangers.submit(
-              () -> {
-                while (!strangers.isShutdown()) {
-                  try (Socket socket =
-                      new Socket("localhost", URI.create("//" + node.server()).getPort())) {
-                    socket.getOutputStream().write(hello.array(), 0, hello.position());
-                    socket.getInputStream().skipNBytes(1);
-                  }
-                }
-                return null;
-              });
+          strangers.submit(() -> {
+            while (!strangers.isShutdown()) {
+              try (Socket socket =
+                  new Socket("localhost", URI.create("//" + node.server()).getPort())) {
+                socket.getOutputStream().write(hello.array(), 0, hello.position());
+                socket.getInputStream().skipNBytes(1);
+              }
+            }
+            return null;
+          });
     }
     ManagedChannel newLogin = node.channel(publisherToken).build();
     try {
@@ -258,12 +257,10 @@ class ExpensiveCallersTest {
       publishUntil(() -> flood.results().size() == order.size());
       flood
           .results()
-          .forEach(
-              (input, status) ->
-                  assertThat(status.getCode())
-                      .as("%s: %s", input, status)
-                      .isNotIn(
-                          Status.Code.INTERNAL, Status.Code.UNKNOWN, Status.Code.UNIMPLEMENTED));
+          .forEach((input, status) ->
+              assertThat(status.getCode())
+                  .as("%s: %s", input, status)
+                  .isNotIn(Status.Code.INTERNAL, Status.Code.UNKNOWN, Status.Code.UNIMPLEMENTED));
       ManagedChannel newLogin = node.channel(publisherToken).build();
       publish(newLogin);
       newLogin.shutdownNow();
@@ -318,7 +315,7 @@ class ExpensiveCallersTest {
 
   private static double metric(String name) throws IOException {
     JsonNode port =
-        new ObjectMapper()
+        JsonMapper.shared()
             .readTree(folder.resolve("data/cluster.json").toFile())
             .findValue("http_port");
     var scrape = URI.create("http://localhost:" + port + "/metrics").toURL().openConnection();

@@ -2,8 +2,6 @@ package io.flotilla.cluster.chart;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.marcnuri.helm.Helm;
 import com.marcnuri.helm.TemplateCommand;
 import io.fabric8.kubernetes.api.model.ConfigMap;
@@ -26,6 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** The chart, as release {@code prod} in the namespace {@code events}. */
 final class Chart {
@@ -186,7 +186,7 @@ final class Chart {
 
   /** The first resource of a kind that has no Java class. */
   static JsonNode json(String kind, List<HasMetadata> all) {
-    return new ObjectMapper()
+    return JsonMapper.shared()
         .valueToTree(
             all.stream().filter(one -> one.getKind().equals(kind)).findFirst().orElseThrow());
   }
@@ -197,11 +197,10 @@ final class Chart {
     Map<String, String> environment = new HashMap<>(Map.of("FLOTILLA_NODE_ID", "" + id));
     pod.getContainers().get(0).getEnv().stream()
         .filter(variable -> variable.getValue() != null)
-        .forEach(
-            variable ->
-                environment.put(
-                    variable.getName(),
-                    variable.getValue().replace("$(POD_NAME)", "prod-flotilla-" + (id - 1))));
+        .forEach(variable ->
+            environment.put(
+                variable.getName(),
+                variable.getValue().replace("$(POD_NAME)", "prod-flotilla-" + (id - 1))));
     String yaml = only(ConfigMap.class, all).getData().get("node.yaml");
     return ConfigLoader.load(Files.writeString(folder.resolve("node.yaml"), yaml), environment);
   }

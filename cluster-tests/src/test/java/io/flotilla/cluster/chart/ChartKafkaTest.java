@@ -7,7 +7,6 @@ import static io.flotilla.cluster.chart.Chart.render;
 import static io.flotilla.cluster.chart.ValuesTest.refused;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.ContainerPort;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Service;
@@ -24,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Each address that a node advertises to Kafka clients leads to its pod. */
 class ChartKafkaTest {
@@ -97,7 +97,7 @@ class ChartKafkaTest {
         json("Certificate", render(external("security.certManager.issuer", "ca")));
 
     assertThat(certificate.at("/spec/dnsNames"))
-        .map(JsonNode::asText)
+        .map(JsonNode::asString)
         .contains("prod-flotilla-kafka.events.svc", "kafka-1.example.org", "kafka-3.example.org");
   }
 

@@ -7,7 +7,6 @@ import static io.flotilla.cluster.chart.ValuesTest.refused;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.HasMetadata;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** A cluster is unsecured only on request, and no container has more privileges than it needs. */
 class ChartSecurityTest {
@@ -126,13 +126,13 @@ class ChartSecurityTest {
     List<HasMetadata> all = render(OTHERS_VOUCH);
     JsonNode spec = json("Certificate", all).path("spec");
     assertThat(spec.path("dnsNames"))
-        .map(JsonNode::asText)
+        .map(JsonNode::asString)
         .contains("node.flotilla", "prod-flotilla.events.svc", "*.prod-flotilla-nodes.events.svc");
-    assertThat(spec.path("ipAddresses")).map(JsonNode::asText).contains("10.0.0.7");
+    assertThat(spec.path("ipAddresses")).map(JsonNode::asString).contains("10.0.0.7");
     assertThat(spec.toString()).contains("PKCS8", "server auth", "client auth");
     PodSpec hook = only(Job.class, all).getSpec().getTemplate().getSpec();
     for (PodSpec pod : List.of(pod(all), hook, only(Pod.class, all).getSpec())) {
-      assertThat(secret(pod).getSecretName()).isEqualTo(spec.path("secretName").asText());
+      assertThat(secret(pod).getSecretName()).isEqualTo(spec.path("secretName").asString());
       assertThat(variables(pod))
           .containsExactly(
               "MODE=enforce",

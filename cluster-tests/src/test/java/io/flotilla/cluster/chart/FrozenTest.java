@@ -3,10 +3,6 @@ package io.flotilla.cluster.chart;
 import static io.flotilla.cluster.chart.Chart.only;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
@@ -17,6 +13,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.SerializationFeature;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Compares the chart with stored copies, so that an upgrade never changes an immutable field. It
@@ -39,10 +39,11 @@ class FrozenTest {
           "minReadySeconds",
           "revisionHistoryLimit");
 
-  private static final ObjectMapper JSON =
-      new ObjectMapper()
+  private static final JsonMapper JSON =
+      JsonMapper.builder()
           .enable(SerializationFeature.INDENT_OUTPUT)
-          .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS);
+          .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
+          .build();
 
   @Test
   void anUpgradeChangesNoImmutableField() throws IOException {
@@ -77,12 +78,11 @@ class FrozenTest {
     resources.stream()
         .filter(Service.class::isInstance)
         .map(Service.class::cast)
-        .forEach(
-            service -> {
-              ObjectNode one = services.putObject(service.getMetadata().getName());
-              one.put("clusterIP", service.getSpec().getClusterIP());
-              one.set("selector", JSON.valueToTree(service.getSpec().getSelector()));
-            });
+        .forEach(service -> {
+          ObjectNode one = services.putObject(service.getMetadata().getName());
+          one.put("clusterIP", service.getSpec().getClusterIP());
+          one.set("selector", JSON.valueToTree(service.getSpec().getSelector()));
+        });
     Map<String, String> labels = set.getSpec().getTemplate().getMetadata().getLabels();
     assertThat(labels).containsAllEntriesOf(set.getSpec().getSelector().getMatchLabels());
     return facts;

@@ -5,8 +5,6 @@ import static io.flotilla.cluster.chart.Chart.only;
 import static io.flotilla.cluster.chart.Chart.render;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.marcnuri.helm.Helm;
 import com.marcnuri.helm.LintResult;
 import io.fabric8.kubernetes.api.model.ConfigMap;
@@ -38,6 +36,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** The rendered chart is valid and complete, and starts nodes that find each other. */
 class HelmChartTest {
@@ -64,7 +64,7 @@ class HelmChartTest {
   @ParameterizedTest
   @MethodSource("values")
   void everythingThatIsRenderedIsKnownToKubernetes(Map<String, String> values) {
-    ObjectMapper json = new ObjectMapper();
+    JsonMapper json = JsonMapper.shared();
     for (HasMetadata resource : render(values)) {
       if (!(resource instanceof GenericKubernetesResource)) {
         JsonNode whole = json.valueToTree(resource);
@@ -115,30 +115,27 @@ class HelmChartTest {
             "alerts.yaml", "docker/monitoring/alerts.yaml",
             "dashboard.json", "docker/monitoring/dashboard.json",
             "ALERTS.md", "docs/operating/alerts.md")
-        .forEach(
-            (copy, original) ->
-                assertThat(CHART.resolve("files").resolve(copy))
-                    .as("cp %s helm/flotilla/files/%s", original, copy)
-                    .hasSameBinaryContentAs(CHART.resolve("../..").resolve(original)));
+        .forEach((copy, original) ->
+            assertThat(CHART.resolve("files").resolve(copy))
+                .as("cp %s helm/flotilla/files/%s", original, copy)
+                .hasSameBinaryContentAs(CHART.resolve("../..").resolve(original)));
     List<HasMetadata> resources =
         render(Map.of("monitoring.rules.enabled", "true", "monitoring.dashboard.enabled", "true"));
     assertThat(resources)
         .filteredOn(one -> one.getKind().equals("PrometheusRule"))
         .singleElement()
-        .satisfies(
-            rules ->
-                assertThat(new ObjectMapper().valueToTree(rules).toString())
-                    .contains("FlotillaNodeDown", "{{ $value }} partitions have no leader"));
+        .satisfies(rules ->
+            assertThat(JsonMapper.shared().valueToTree(rules).toString())
+                .contains("FlotillaNodeDown", "{{ $value }} partitions have no leader"));
     assertThat(resources)
         .filteredOn(one -> one.getMetadata().getName().equals("prod-flotilla-dashboard"))
         .singleElement()
-        .satisfies(
-            map ->
-                assertThat(
-                        new ObjectMapper()
-                            .readTree(((ConfigMap) map).getData().get("flotilla.json"))
-                            .get("panels"))
-                    .hasSize(37));
+        .satisfies(map ->
+            assertThat(
+                    JsonMapper.shared()
+                        .readTree(((ConfigMap) map).getData().get("flotilla.json"))
+                        .get("panels"))
+                .hasSize(37));
   }
 
   /** An on-call operator needs a link, not a file name in a repository. */
@@ -169,7 +166,7 @@ class HelmChartTest {
   }
 
   private static String rules(List<HasMetadata> resources) {
-    return new ObjectMapper()
+    return JsonMapper.shared()
         .valueToTree(
             resources.stream()
                 .filter(one -> one.getKind().equals("PrometheusRule"))
@@ -189,7 +186,7 @@ class HelmChartTest {
                 "monitoring.serviceMonitor.enabled",
                 "true"));
     JsonNode monitor =
-        new ObjectMapper()
+        JsonMapper.shared()
             .valueToTree(
                 resources.stream()
                     .filter(one -> one.getKind().equals("ServiceMonitor"))
@@ -199,21 +196,19 @@ class HelmChartTest {
         resources.stream()
             .filter(Service.class::isInstance)
             .map(Service.class::cast)
-            .filter(
-                service ->
-                    monitor.at("/spec/selector/matchLabels").properties().stream()
-                        .allMatch(
-                            label ->
-                                label
-                                    .getValue()
-                                    .asText()
-                                    .equals(service.getMetadata().getLabels().get(label.getKey()))))
+            .filter(service ->
+                monitor.at("/spec/selector/matchLabels").properties().stream()
+                    .allMatch(label ->
+                        label
+                            .getValue()
+                            .asString()
+                            .equals(service.getMetadata().getLabels().get(label.getKey()))))
             .toList();
     assertThat(watched).hasSize(1);
     assertThat(watched.get(0).getSpec().getPublishNotReadyAddresses()).isTrue();
     assertThat(watched.get(0).getSpec().getPorts())
-        .anyMatch(port -> port.getName().equals(monitor.at("/spec/endpoints/0/port").asText()));
-    assertThat(monitor.at("/spec/endpoints/0/relabelings/0/replacement").asText())
+        .anyMatch(port -> port.getName().equals(monitor.at("/spec/endpoints/0/port").asString()));
+    assertThat(monitor.at("/spec/endpoints/0/relabelings/0/replacement").asString())
         .isEqualTo("events/prod-flotilla");
     assertThat(monitor.at("/spec/endpoints/0/authorization/credentials").toString())
         .isEqualTo("{\"name\":\"prod-flotilla-cluster\",\"key\":\"metrics-token\"}");
@@ -227,11 +222,10 @@ class HelmChartTest {
     assertThat(outside.getLoadBalancerSourceRanges()).containsExactly("10.0.0.0/8");
     assertThat(outside.getPorts())
         .singleElement()
-        .satisfies(
-            port -> {
-              assertThat(port.getName()).isEqualTo("grpc");
-              assertThat(port.getNodePort()).isEqualTo(30_095);
-            });
+        .satisfies(port -> {
+          assertThat(port.getName()).isEqualTo("grpc");
+          assertThat(port.getNodePort()).isEqualTo(30_095);
+        });
   }
 
   /** No service selects the pod, the network policy admits it, and it has a node's privileges. */
@@ -243,20 +237,18 @@ class HelmChartTest {
     assertThat(test.getMetadata().getAnnotations()).containsEntry(Chart.NO_HOOK, "test");
     assertThat(resources)
         .filteredOn(Service.class::isInstance)
-        .allSatisfy(
-            service ->
-                assertThat(
-                        labels
-                            .entrySet()
-                            .containsAll(((Service) service).getSpec().getSelector().entrySet()))
-                    .isFalse());
-    assertThat(only(NetworkPolicy.class, resources).getSpec().getIngress().get(0).getFrom())
-        .anyMatch(
-            peer ->
-                peer.getPodSelector() != null
-                    && labels
+        .allSatisfy(service ->
+            assertThat(
+                    labels
                         .entrySet()
-                        .containsAll(peer.getPodSelector().getMatchLabels().entrySet()));
+                        .containsAll(((Service) service).getSpec().getSelector().entrySet()))
+                .isFalse());
+    assertThat(only(NetworkPolicy.class, resources).getSpec().getIngress().get(0).getFrom())
+        .anyMatch(peer ->
+            peer.getPodSelector() != null
+                && labels
+                    .entrySet()
+                    .containsAll(peer.getPodSelector().getMatchLabels().entrySet()));
     var node = only(StatefulSet.class, resources).getSpec().getTemplate().getSpec();
     assertThat(test.getSpec().getSecurityContext()).isEqualTo(node.getSecurityContext());
     assertThat(test.getSpec().getContainers().get(0).getSecurityContext())
@@ -300,23 +292,18 @@ class HelmChartTest {
     assertThat(pod.getInitContainers())
         .hasSize(3)
         .last()
-        .satisfies(
-            check -> {
-              assertThat(check.getArgs()).containsExactly("node", "--check");
-              assertThat(check.getImage()).isEqualTo(node.getImage());
-              assertThat(check.getEnv()).isEqualTo(node.getEnv());
-              assertThat(check.getResources()).isEqualTo(node.getResources());
-              assertThat(check.getSecurityContext()).isEqualTo(node.getSecurityContext());
-              assertThat(check.getTerminationMessagePolicy()).isEqualTo("FallbackToLogsOnError");
-              assertThat(check.getVolumeMounts())
-                  .extracting(VolumeMount::getMountPath)
-                  .containsExactly(
-                      "/var/lib/flotilla",
-                      "/etc/flotilla",
-                      "/tmp",
-                      "/etc/flotilla-secret",
-                      "/scratch");
-            });
+        .satisfies(check -> {
+          assertThat(check.getArgs()).containsExactly("node", "--check");
+          assertThat(check.getImage()).isEqualTo(node.getImage());
+          assertThat(check.getEnv()).isEqualTo(node.getEnv());
+          assertThat(check.getResources()).isEqualTo(node.getResources());
+          assertThat(check.getSecurityContext()).isEqualTo(node.getSecurityContext());
+          assertThat(check.getTerminationMessagePolicy()).isEqualTo("FallbackToLogsOnError");
+          assertThat(check.getVolumeMounts())
+              .extracting(VolumeMount::getMountPath)
+              .containsExactly(
+                  "/var/lib/flotilla", "/etc/flotilla", "/tmp", "/etc/flotilla-secret", "/scratch");
+        });
   }
 
   @Test

@@ -2,7 +2,6 @@ package io.flotilla.cluster.chart;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.flotilla.cluster.harness.Script;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,6 +10,7 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Takes the place of cert-manager's CA issuer. OpenSSL signs what a Certificate resource asks for.
@@ -39,14 +39,14 @@ final class OpenSslIssuer {
   /** Puts a new key and a certificate with this serial number into the Secret. */
   void issue(int serial) throws IOException {
     JsonNode key = spec.path("privateKey");
-    assertThat(key.path("algorithm").asText()).isEqualTo("ECDSA");
-    assertThat(key.path("encoding").asText()).isEqualTo("PKCS8");
+    assertThat(key.path("algorithm").asString()).isEqualTo("ECDSA");
+    assertThat(key.path("encoding").asString()).isEqualTo("PKCS8");
     assertThat(spec.path("usages"))
-        .map(JsonNode::asText)
+        .map(JsonNode::asString)
         .containsExactly("digital signature", "server auth", "client auth");
     List<String> names = new ArrayList<>();
-    spec.path("dnsNames").forEach(name -> names.add("DNS:" + name.asText()));
-    spec.path("ipAddresses").forEach(address -> names.add("IP:" + address.asText()));
+    spec.path("dnsNames").forEach(name -> names.add("DNS:" + name.asString()));
+    spec.path("ipAddresses").forEach(address -> names.add("IP:" + address.asString()));
     Path version = Files.createDirectory(secret.resolve(".." + serial));
     run(
         """
@@ -59,7 +59,7 @@ final class OpenSslIssuer {
         """
             .formatted(
                 serial,
-                spec.path("commonName").asText(),
+                spec.path("commonName").asString(),
                 key.path("size").asInt(),
                 String.join(",", names),
                 version,

@@ -4,8 +4,6 @@ import static io.flotilla.cluster.chart.Chart.render;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +15,8 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Each of the chart's values is documented, and harmful values are rejected. */
 class ValuesTest {
@@ -38,12 +38,11 @@ class ValuesTest {
     List<Value> values = values();
     assertThat(values).hasSizeGreaterThan(50);
     assertThat(values)
-        .allSatisfy(
-            value ->
-                assertThat(value.sentence())
-                    .as(value.key())
-                    .matches("[A-Z].*[.]")
-                    .hasSizeLessThan(130));
+        .allSatisfy(value ->
+            assertThat(value.sentence())
+                .as(value.key())
+                .matches("[A-Z].*[.]")
+                .hasSizeLessThan(130));
     assertThat(Files.readAllLines(VALUES)).hasSizeLessThanOrEqualTo(LINES_MAX);
   }
 
@@ -99,7 +98,7 @@ class ValuesTest {
   @Test
   void theSchemaListsExactlyTheValues() throws IOException {
     Set<String> known = new TreeSet<>();
-    JsonNode schema = new ObjectMapper().readTree(SCHEMA.toFile());
+    JsonNode schema = JsonMapper.shared().readTree(SCHEMA.toFile());
     schema
         .path("properties")
         .properties()

@@ -2,7 +2,6 @@ package io.flotilla.cluster.check;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.cluster.check.History.Replica;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
@@ -11,13 +10,16 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Writes a history to a file, one JSON object per line, and reads it back. So it can be checked
  * again, by this checker or by another.
  */
 public final class HistoryFile {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final JsonMapper JSON =
+      JsonMapper.builder().enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
 
   private HistoryFile() {}
 

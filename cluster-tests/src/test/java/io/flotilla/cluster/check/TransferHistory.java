@@ -1,9 +1,6 @@
 package io.flotilla.cluster.check;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.cluster.check.Transfer.Protocol;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
@@ -13,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import tools.jackson.databind.json.JsonMapper;
 
 /** What the producers and readers of transfers have seen. Thread-safe. */
 public record TransferHistory(
@@ -89,10 +87,6 @@ public record TransferHistory(
 
   /** Writes it as JSON, for a diagnosis. */
   public void write(Path file) {
-    try {
-      new ObjectMapper().writeValue(file.toFile(), this);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    JsonMapper.shared().writeValue(file, this);
   }
 }

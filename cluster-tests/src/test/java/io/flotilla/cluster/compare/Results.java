@@ -1,6 +1,5 @@
 package io.flotilla.cluster.compare;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.cli.bench.Spread;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -20,13 +19,16 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Appends each result to a file, and writes the report and the chart again. The latest run of a
  * load replaces its earlier runs in both. Confined to one thread.
  */
 final class Results {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final JsonMapper JSON =
+      JsonMapper.builder().enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
 
   /**
    * @param run its start, build and settings
@@ -129,10 +131,9 @@ final class Results {
   private String cell(String load, Column column, Figure figure) {
     long failed = rounds(load, column).filter(Map::isEmpty).count();
     return spread(load, column, figure)
-            .map(
-                one ->
-                    "**%s** (%s–%s)"
-                        .formatted(number(one.median()), number(one.least()), number(one.most())))
+            .map(one ->
+                "**%s** (%s–%s)"
+                    .formatted(number(one.median()), number(one.least()), number(one.most())))
             .orElse("")
         + (failed == 0 ? "" : " " + failed + " failed");
   }
@@ -140,13 +141,9 @@ final class Results {
   private String warmth(Load load, Column column) {
     double[] values = values(load.name(), column, load.figures().get(0));
     return spread(load.name(), column, Figure.COMPILING)
-        .map(
-            one ->
-                String.format(
-                    Locale.ROOT,
-                    "%.0f %%; %.2f",
-                    one.median(),
-                    values[values.length - 1] / values[0]))
+        .map(one ->
+            String.format(
+                Locale.ROOT, "%.0f %%; %.2f", one.median(), values[values.length - 1] / values[0]))
         .orElse("");
   }
 

@@ -2,8 +2,6 @@ package io.flotilla.cluster.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.cluster.console.Life.Known;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -16,13 +14,15 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Runs random searches and resumes each until it is complete. Compares the results with a plain
  * list of the published events. Not thread-safe.
  */
 final class SearchModel {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final JsonMapper JSON = JsonMapper.shared();
   private static final String DATA = "data: ";
   private static final List<String> KEYS = List.of("", "", "customer-3", "customer-7", "nobody");
   private static final List<String> WORDS = List.of("", "", "photo", "t-42", "%22order%22%3A1");
@@ -119,15 +119,15 @@ final class SearchModel {
     for (String line : lines) {
       JsonNode told = JSON.readTree(line.substring(DATA.length()));
       for (JsonNode row : told.isArray() ? told : JSON.createArrayNode()) {
-        found.add(row.path("p").asInt() + "@" + row.path("o").asText());
+        found.add(row.path("p").asInt() + "@" + row.path("o").asString());
       }
       last = told;
     }
-    if (last.path("ended").asText().equals("done")) {
+    if (last.path("ended").asString().equals("done")) {
       assertThat(last.path("scanned").asLong()).as(query).isEqualTo(last.path("total").asLong());
     } else {
-      assertThat(last.path("resume").asText()).as("%s: %s", query, last).isNotEmpty();
+      assertThat(last.path("resume").asString()).as("%s: %s", query, last).isNotEmpty();
     }
-    return last.path("resume").asText();
+    return last.path("resume").asString();
   }
 }

@@ -1,7 +1,5 @@
 package io.flotilla.cluster.container;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.ConfigException;
 import io.flotilla.node.config.ConfigLoader;
@@ -23,9 +21,11 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.Yaml;
-import org.yaml.snakeyaml.constructor.SafeConstructor;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.schema.CoreSchema;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Checks that {@code docker/compose.yaml} and the files that it uses are consistent. Parses the
@@ -78,34 +78,34 @@ final class ComposeFiles {
 
   /** Aliases and merged keys resolved, as Compose does. */
   private JsonNode yaml(String file) {
-    Object root = new Yaml(new SafeConstructor(new LoaderOptions())).load(read(file));
-    return new ObjectMapper().valueToTree(root);
+    Object root =
+        new Load(LoadSettings.builder().setSchema(new CoreSchema()).build())
+            .loadFromString(read(file));
+    return JsonMapper.shared().valueToTree(root);
   }
 
   /** All inconsistencies; empty if there are none. */
   List<String> faults() {
     JsonNode compose = yaml("compose.yaml");
     compose
-        .fieldNames()
-        .forEachRemaining(
-            key ->
-                require(
-                    key.startsWith("x-") || Set.of("services", "volumes").contains(key),
-                    key + " is not known to Compose of version 1"));
-    Map<String, JsonNode> services = fields(compose.path("services"));
-    services.forEach(
-        (name, service) -> {
-          if (service.path("environment").has("FLOTILLA_NODE_ID")) {
-            node(name, service);
-          } else if (name.equals(SECRET)) {
-            require(service.path("restart").asText().equals("no"), name + ": it goes on for ever");
-          } else {
+        .propertyNames()
+        .forEach(key ->
             require(
-                texts(service.path("profiles")).equals(List.of("monitoring")),
-                name + " is to be started with the profile monitoring only");
-          }
-          mounts(name, service, compose.path("volumes"));
-        });
+                key.startsWith("x-") || Set.of("services", "volumes").contains(key),
+                key + " is not known to Compose of version 1"));
+    Map<String, JsonNode> services = fields(compose.path("services"));
+    services.forEach((name, service) -> {
+      if (service.path("environment").has("FLOTILLA_NODE_ID")) {
+        node(name, service);
+      } else if (name.equals(SECRET)) {
+        require(service.path("restart").asString().equals("no"), name + ": it goes on for ever");
+      } else {
+        require(
+            texts(service.path("profiles")).equals(List.of("monitoring")),
+            name + " is to be started with the profile monitoring only");
+      }
+      mounts(name, service, compose.path("volumes"));
+    });
     require(nodes.size() == 3, "three nodes, not " + nodes.keySet());
     cluster();
     Set<String> volumes = new HashSet<>();
@@ -119,11 +119,11 @@ final class ComposeFiles {
 
   private void node(String name, JsonNode service) {
     Matcher tag = Pattern.compile(" tag=(\\S+)").matcher(read("build.sh"));
-    Matcher image = DEFAULT.matcher(service.path("image").asText());
+    Matcher image = DEFAULT.matcher(service.path("image").asString());
     require(
         tag.find() && image.matches() && image.group(1).equals(tag.group(1)),
         name + ": the image is not what build.sh builds");
-    require(service.path("hostname").asText().equals(name), name + ": its hostname is another");
+    require(service.path("hostname").asString().equals(name), name + ": its hostname is another");
     require(service.path("read_only").asBoolean(), name + ": its root is not read_only");
     require(
         texts(service.path("cap_drop")).equals(List.of("ALL")), name + ": it keeps capabilities");
@@ -134,11 +134,11 @@ final class ComposeFiles {
         texts(service.path("tmpfs")).stream().anyMatch(one -> one.startsWith("/tmp:exec")),
         name + ": the command line cannot load libraries from /tmp");
     require(
-        service.path("mem_limit").asText().equals(MEMORY_MIN_GIB + "g"),
+        service.path("mem_limit").asString().equals(MEMORY_MIN_GIB + "g"),
         name + ": its memory is not what is tested");
     require(!service.has("healthcheck"), name + ": the image knows its health itself");
     Map<String, String> environment = new TreeMap<>();
-    fields(service.path("environment")).forEach((k, v) -> environment.put(k, v.asText()));
+    fields(service.path("environment")).forEach((k, v) -> environment.put(k, v.asString()));
     NodeConfig config;
     try {
       config = config(environment);
@@ -229,15 +229,14 @@ final class ComposeFiles {
 
   /** Each node knows the same nodes, by the names of the services. */
   private void cluster() {
-    nodes.forEach(
-        (name, config) -> {
-          require(
-              config.self().host().equals(name),
-              name + " is node " + config.id() + ", which is " + config.self().host());
-          Set<String> others = new TreeSet<>();
-          config.nodes().stream().map(ClusterNode::host).forEach(others::add);
-          require(others.equals(nodes.keySet()), name + " knows the nodes " + others);
-        });
+    nodes.forEach((name, config) -> {
+      require(
+          config.self().host().equals(name),
+          name + " is node " + config.id() + ", which is " + config.self().host());
+      Set<String> others = new TreeSet<>();
+      config.nodes().stream().map(ClusterNode::host).forEach(others::add);
+      require(others.equals(nodes.keySet()), name + " knows the nodes " + others);
+    });
     require(
         nodes.values().stream().map(NodeConfig::nodes).distinct().count() == 1,
         "the nodes do not know the same cluster");
@@ -276,18 +275,16 @@ final class ComposeFiles {
     Set<String> targets = new TreeSet<>();
     config
         .path("scrape_configs")
-        .forEach(
-            job -> {
-              require(
-                  job.path("job_name").asText().equals("flotilla"),
-                  "prometheus: the rules are of the job flotilla");
-              String token = job.at("/authorization/credentials_file").asText();
-              require(
-                  "metrics".equals(files.get(token.replaceFirst("/[^/]*$", ""))),
-                  "prometheus: its token " + token + " is not mounted");
-              job.path("static_configs")
-                  .forEach(group -> targets.addAll(texts(group.path("targets"))));
-            });
+        .forEach(job -> {
+          require(
+              job.path("job_name").asString().equals("flotilla"),
+              "prometheus: the rules are of the job flotilla");
+          String token = job.at("/authorization/credentials_file").asString();
+          require(
+              "metrics".equals(files.get(token.replaceFirst("/[^/]*$", ""))),
+              "prometheus: its token " + token + " is not mounted");
+          job.path("static_configs").forEach(group -> targets.addAll(texts(group.path("targets"))));
+        });
     Set<String> wanted = new TreeSet<>();
     nodes.forEach((name, node) -> wanted.add(name + ":" + node.http().port()));
     require(targets.equals(wanted), "prometheus: reads " + targets + ", not " + wanted);
@@ -308,8 +305,8 @@ final class ComposeFiles {
         "grafana: what provides its dashboards is not mounted");
     JsonNode source = yaml("monitoring/grafana/datasource.yaml").path("datasources").path(0);
     require(
-        source.path("type").asText().equals("prometheus")
-            && source.path("url").asText().equals("http://prometheus:9090")
+        source.path("type").asString().equals("prometheus")
+            && source.path("url").asString().equals("http://prometheus:9090")
             && source.path("isDefault").asBoolean(),
         "grafana: its numbers are to come from prometheus:9090");
     String dashboards =
@@ -318,7 +315,7 @@ final class ComposeFiles {
             .path(0)
             .path("options")
             .path("path")
-            .asText();
+            .asString();
     require(
         "./monitoring/dashboard.json".equals(files.get(dashboards + "/flotilla.json")),
         "grafana: no dashboard is mounted in " + dashboards);
@@ -344,7 +341,7 @@ final class ComposeFiles {
 
   private static List<String> texts(JsonNode list) {
     List<String> texts = new ArrayList<>();
-    list.forEach(one -> texts.add(one.asText()));
+    list.forEach(one -> texts.add(one.asString()));
     return texts;
   }
 

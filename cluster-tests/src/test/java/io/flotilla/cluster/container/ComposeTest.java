@@ -3,7 +3,6 @@ package io.flotilla.cluster.container;
 import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
@@ -37,6 +36,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Runs {@code docker compose -f docker/compose.yaml up -d} with the real Compose. Only the host
@@ -161,7 +161,7 @@ class ComposeTest {
   private void anEventGoesAround() throws IOException {
     Path ca = Files.writeString(folder.resolve("ca.pem"), said("certs", "ca"));
     String user = said("user", "create", "orders", "--role", "admin", "-o", "json");
-    String token = new ObjectMapper().readTree(user).path("token").asText();
+    String token = JsonMapper.shared().readTree(user).path("token").asString();
     String servers = grpc.stream().map(p -> "127.0.0.1:" + p).collect(Collectors.joining(","));
     SubscribeOptions options =
         SubscribeOptions.builder().topic("orders").from(StartPosition.earliest()).build();
@@ -183,7 +183,7 @@ class ComposeTest {
 
   private void aKafkaClientOnTheHostFindsAllNodes() throws IOException {
     String user = said("user", "create", "kafka", "--role", "admin", "-o", "json");
-    String token = new ObjectMapper().readTree(user).path("token").asText();
+    String token = JsonMapper.shared().readTree(user).path("token").asString();
     List<String> addresses =
         IntStream.range(0, NODES.size())
             .mapToObj(i -> "localhost:" + (firstKafkaPort + i))

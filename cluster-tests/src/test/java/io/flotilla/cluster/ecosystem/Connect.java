@@ -3,8 +3,6 @@ package io.flotilla.cluster.ecosystem;
 import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.Typed;
 import io.flotilla.node.config.FreePorts;
@@ -16,11 +14,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** One worker of Kafka Connect in distributed mode, and its REST API. Not thread-safe. */
 final class Connect {
   static final String COMMAND = "connect-distributed.sh worker.properties";
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final JsonMapper JSON = JsonMapper.shared();
 
   private final HttpClient http = HttpClient.newHttpClient();
   private final int restPort = FreePorts.take();

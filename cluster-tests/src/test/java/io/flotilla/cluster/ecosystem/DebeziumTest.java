@@ -3,8 +3,6 @@ package io.flotilla.cluster.ecosystem;
 import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.harness.Typed;
@@ -17,11 +15,13 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Kafka Connect in distributed mode keeps its state in Flotilla, and runs Debezium. */
 @Tag("campaign")
 class DebeziumTest {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final JsonMapper JSON = JsonMapper.shared();
   private static final String TOPIC = "shop.public.customers";
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(1).withKafka();
@@ -65,7 +65,11 @@ class DebeziumTest {
         "the task's status is stored",
         SOON,
         () ->
-            connect.get("/connectors/shop/status").at("/tasks/0/state").asText().equals("RUNNING"));
+            connect
+                .get("/connectors/shop/status")
+                .at("/tasks/0/state")
+                .asString()
+                .equals("RUNNING"));
     assertThat(connect.get("/connectors/shop/offsets").at("/offsets/0/offset/lsn").asLong())
         .isPositive();
     assertThat(flotilla.setting("connect-offsets", "cleanup.policy")).isEqualTo("compact");
@@ -74,19 +78,19 @@ class DebeziumTest {
 
   private static String config(Postgres postgres) {
     return """
-        {
-          "connector.class": "io.debezium.connector.postgresql.PostgresConnector",
-          "plugin.name": "pgoutput",
-          "database.hostname": "127.0.0.1",
-          "database.port": "%d",
-          "database.user": "postgres",
-          "database.dbname": "postgres",
-          "topic.prefix": "shop",
-          "heartbeat.interval.ms": "1000",
-          "topic.creation.default.partitions": "3",
-          "topic.creation.default.replication.factor": "-1"
-        }
-        """
+    {
+      "connector.class": "io.debezium.connector.postgresql.PostgresConnector",
+      "plugin.name": "pgoutput",
+      "database.hostname": "127.0.0.1",
+      "database.port": "%d",
+      "database.user": "postgres",
+      "database.dbname": "postgres",
+      "topic.prefix": "shop",
+      "heartbeat.interval.ms": "1000",
+      "topic.creation.default.partitions": "3",
+      "topic.creation.default.replication.factor": "-1"
+    }
+    """
         .formatted(postgres.port());
   }
 
@@ -94,13 +98,13 @@ class DebeziumTest {
   private void awaitChanges(List<String> expected) throws IOException {
     List<String> changes = new ArrayList<>();
     for (var record : flotilla.readUntil(TOPIC, read -> read.size() >= expected.size())) {
-      String id = JSON.readTree(record.key()).at("/payload/id").asText();
+      String id = JSON.readTree(record.key()).at("/payload/id").asString();
       if (record.value() == null) {
         changes.add(id + " tombstone");
       } else {
         JsonNode change = JSON.readTree(record.value()).path("payload");
         changes.add(
-            id + " " + change.path("op").asText() + " " + change.at("/after/name").asText());
+            id + " " + change.path("op").asString() + " " + change.at("/after/name").asString());
       }
     }
     assertThat(byRow(changes)).isEqualTo(byRow(expected));

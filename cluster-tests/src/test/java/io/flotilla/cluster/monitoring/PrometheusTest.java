@@ -3,8 +3,6 @@ package io.flotilla.cluster.monitoring;
 import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.Night;
 import io.flotilla.cluster.harness.Script;
@@ -34,6 +32,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * A real Prometheus scrapes a real cluster with the shipped rules. The dashboard's queries return
@@ -47,7 +47,7 @@ class PrometheusTest {
   /** The rule waits for a minute. */
   private static final Duration PAGED_WITHIN = Duration.ofMinutes(3);
 
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final JsonMapper JSON = JsonMapper.shared();
 
   /** Panels that are empty in a healthy cluster. */
   private static final List<String> OF_TROUBLE =
@@ -110,7 +110,7 @@ class PrometheusTest {
             .send(HttpRequest.newBuilder(URI.create(url + path)).build(), BodyHandlers.ofString())
             .body();
     JsonNode response = JSON.readTree(body);
-    assertThat(response.path("status").asText()).as("%s: %s", path, body).isEqualTo("success");
+    assertThat(response.path("status").asString()).as("%s: %s", path, body).isEqualTo("success");
     return response.get("data");
   }
 
@@ -124,9 +124,9 @@ class PrometheusTest {
     Map<String, String> states = new TreeMap<>();
     for (JsonNode group : get("/api/v1/rules").get("groups")) {
       for (JsonNode rule : group.get("rules")) {
-        assertThat(rule.get("health").asText()).as(rule.toString()).isNotEqualTo("err");
-        if (rule.get("health").asText().equals("ok")) {
-          states.put(rule.get("name").asText(), rule.get("state").asText());
+        assertThat(rule.get("health").asString()).as(rule.toString()).isNotEqualTo("err");
+        if (rule.get("health").asString().equals("ok")) {
+          states.put(rule.get("name").asString(), rule.get("state").asString());
         }
       }
     }
@@ -147,7 +147,7 @@ class PrometheusTest {
         SOON,
         () -> {
           JsonNode up = query("sum(up{job=\"flotilla\"})");
-          return up.size() == 1 && up.get(0).get("value").get(1).asText().equals("" + nodes);
+          return up.size() == 1 && up.get(0).get("value").get(1).asString().equals("" + nodes);
         });
   }
 

@@ -1,14 +1,14 @@
 package io.flotilla.cluster.monitoring;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /** The dashboard and the rules as they are shipped. Stateless. */
 final class Shipped {
@@ -19,7 +19,7 @@ final class Shipped {
   private Shipped() {}
 
   static JsonNode dashboard() throws IOException {
-    return new ObjectMapper().readTree(FOLDER.resolve("dashboard.json").toFile());
+    return JsonMapper.shared().readTree(FOLDER.resolve("dashboard.json").toFile());
   }
 
   static List<JsonNode> rules() throws IOException {
@@ -32,13 +32,13 @@ final class Shipped {
   /** All expressions, those of the dashboard's variables, too. */
   static List<String> expressions() throws IOException {
     List<String> all = new ArrayList<>();
-    rules().forEach(rule -> all.add(rule.get("expr").asText()));
+    rules().forEach(rule -> all.add(rule.get("expr").asString()));
     dashboard()
         .get("panels")
-        .forEach(
-            panel -> panel.path("targets").forEach(target -> all.add(target.get("expr").asText())));
+        .forEach(panel ->
+            panel.path("targets").forEach(target -> all.add(target.get("expr").asString())));
     for (JsonNode variable : dashboard().get("templating").get("list")) {
-      Matcher query = LABEL_VALUES.matcher(variable.get("query").asText());
+      Matcher query = LABEL_VALUES.matcher(variable.get("query").asString());
       if (query.matches()) {
         all.add("sum by (%s) (%s)".formatted(query.group(2), query.group(1)));
       }

@@ -4,7 +4,6 @@ import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.monitoring.PromExpression.Selector;
@@ -24,6 +23,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
 
 /** The shipped dashboard and alert rules query metrics that nodes export, and say what to do. */
 @Tag("long")
@@ -124,11 +124,11 @@ class ShippedMonitoringTest {
     List<JsonNode> panels = new ArrayList<>();
     Shipped.dashboard()
         .get("panels")
-        .forEach(one -> (one.get("type").asText().equals("row") ? rows : panels).add(one));
+        .forEach(one -> (one.get("type").asString().equals("row") ? rows : panels).add(one));
     assertThat(rows).hasSize(8);
     assertThat(panels).hasSize(29);
     assertThat(panels)
-        .allSatisfy(panel -> assertThat(panel.get("description").asText()).isNotEmpty());
+        .allSatisfy(panel -> assertThat(panel.get("description").asString()).isNotEmpty());
   }
 
   @Test
@@ -139,14 +139,16 @@ class ShippedMonitoringTest {
             .map(line -> line.substring(3))
             .toList();
     assertThat(Shipped.rules()).hasSize(24);
-    assertThat(Shipped.rules()).extracting(rule -> rule.get("alert").asText()).isEqualTo(headings);
+    assertThat(Shipped.rules())
+        .extracting(rule -> rule.get("alert").asString())
+        .isEqualTo(headings);
     for (JsonNode rule : Shipped.rules()) {
-      String name = rule.get("alert").asText();
+      String name = rule.get("alert").asString();
       JsonNode notes = rule.get("annotations");
-      assertThat(rule.get("labels").get("severity").asText()).as(name).isIn("page", "warn");
-      assertThat(notes.get("summary").asText()).as(name).contains("{{ $labels.job }}");
-      assertThat(notes.get("description").asText()).as(name).contains("{{ $value");
-      assertThat(notes.get("runbook_url").asText())
+      assertThat(rule.get("labels").get("severity").asString()).as(name).isIn("page", "warn");
+      assertThat(notes.get("summary").asString()).as(name).contains("{{ $labels.job }}");
+      assertThat(notes.get("description").asString()).as(name).contains("{{ $value");
+      assertThat(notes.get("runbook_url").asString())
           .isEqualTo("docs/operating/alerts.md#" + name.toLowerCase(Locale.ROOT));
     }
   }

@@ -2,8 +2,6 @@ package io.flotilla.cluster.workload;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.github.luben.zstd.ZstdInputStream;
 import io.flotilla.client.Event;
 import java.io.BufferedReader;
@@ -20,6 +18,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The history of a large source tree as events: key = file, value = what a commit did to it. Real
@@ -45,7 +45,7 @@ public final class FileChanges {
             new DigestInputStream(
                 new ZstdInputStream(packed), MessageDigest.getInstance("SHA-256"));
         BufferedReader lines = new BufferedReader(new InputStreamReader(plain, UTF_8))) {
-      ObjectMapper json = new ObjectMapper();
+      JsonMapper json = JsonMapper.shared();
       List<Event> events = new ArrayList<>(EVENTS);
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         events.add(event(json.readTree(line)));
@@ -68,7 +68,7 @@ public final class FileChanges {
   }
 
   private static Event event(JsonNode line) {
-    return Event.of(line.get("key").asText(), line.get("value").toString())
+    return Event.of(line.get("key").asString(), line.get("value").toString())
         .withTimestamp(Instant.ofEpochMilli(line.get("timestamp").asLong()));
   }
 }

@@ -3,8 +3,6 @@ package io.flotilla.cli.local;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.node.config.BackupConfig;
 import io.flotilla.node.config.ConfigLoader;
@@ -19,6 +17,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.dataformat.yaml.YAMLMapper;
 
 final class ClusterFolderTest {
 
@@ -123,10 +123,10 @@ final class ClusterFolderTest {
     Path config = folder.configure(folder.node(2), Map.of());
     JsonNode yaml = new YAMLMapper().readTree(config.toFile());
     assertThat(yaml.at("/node/id").asInt()).isEqualTo(2);
-    assertThat(Path.of(yaml.at("/node/dir").asText()))
+    assertThat(Path.of(yaml.at("/node/dir").asString()))
         .isEqualTo(folder.folder(folder.node(2)).resolve("data"));
     NodeAddresses third = folder.nodes().get(2);
-    assertThat(yaml.at("/cluster/nodes/2").asText())
+    assertThat(yaml.at("/cluster/nodes/2").asString())
         .isEqualTo("3@127.0.0.1:" + third.grpcPort() + ":" + third.raftPort());
     assertThat(yaml.at("/http/port").asInt()).isEqualTo(folder.node(2).httpPort());
   }
@@ -161,7 +161,7 @@ final class ClusterFolderTest {
     assertThat(ClusterFolder.open(dir).nodes()).hasSize(4).isEqualTo(grown.nodes());
     YAMLMapper yaml = new YAMLMapper();
     assertThat(yaml.readTree(grown.configure(grown.node(4), Map.of()).toFile()).at("/cluster/join"))
-        .extracting(JsonNode::asText)
+        .extracting(JsonNode::asString)
         .containsExactlyElementsOf(formed.nodes().stream().map(NodeAddresses::address).toList());
     assertThat(
             yaml.readTree(grown.configure(grown.node(1), Map.of()).toFile()).at("/cluster/nodes"))
@@ -207,5 +207,19 @@ final class ClusterFolderTest {
         .noneMatch(String::isBlank);
     assertThat(NodeJvm.command(dir, Map.of("FLOTILLA_JAVA_OPTS", " -Xmx1g  -Dx=y ")))
         .containsSubsequence("-Xmx512m", "-Xmx1g", "-Dx=y", "-cp");
+  }
+
+  @Test
+  void textAfterThePlanIsIgnoredAndADamagedPlanIsReportedWithItsLine() throws Exception {
+    List<NodeAddresses> nodes = ClusterFolder.create(dir, 1, 0).nodes();
+    Path plan = dir.resolve("cluster.json");
+    Files.writeString(plan, Files.readString(plan) + "# mine\n");
+    assertThat(ClusterFolder.open(dir).nodes()).isEqualTo(nodes);
+
+    Files.writeString(plan, "{\n\"nodes\" []}");
+    assertThatThrownBy(() -> ClusterFolder.open(dir))
+        .isInstanceOfSatisfying(
+            CliException.class,
+            e -> assertThat(e.report().because()).matches("it is not what .* \\(line 2\\)"));
   }
 }

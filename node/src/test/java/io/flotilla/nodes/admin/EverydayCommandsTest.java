@@ -9,9 +9,6 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.flotilla.cli.Main;
 import io.flotilla.cli.output.FakePipe;
 import io.flotilla.cli.output.Terminal;
@@ -50,6 +47,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /** What a new user types, against one real node. */
 @Timeout(60)
@@ -246,7 +246,7 @@ class EverydayCommandsTest {
   }
 
   private static ObjectNode wish(String name) {
-    ObjectNode wish = new ObjectMapper().createObjectNode().put("preview", false);
+    ObjectNode wish = JsonMapper.shared().createObjectNode().put("preview", false);
     List.of("name", "topic", "group", "confirm").forEach(field -> wish.put(field, name));
     wish.putObject("to").put("from", "latest");
     wish.putObject("settings").put("retention.time", 60_000);
@@ -377,12 +377,11 @@ class EverydayCommandsTest {
       run(0, "topic alter brief --set retention.time=1s");
       await()
           .atMost(Duration.ofSeconds(30))
-          .untilAsserted(
-              () ->
-                  assertThat(log.list)
-                      .map(ILoggingEvent::getFormattedMessage)
-                      .filteredOn(line -> line.startsWith("retention"))
-                      .containsExactly("retention trimmed topics=brief partitions=8 removed=8"));
+          .untilAsserted(() ->
+              assertThat(log.list)
+                  .map(ILoggingEvent::getFormattedMessage)
+                  .filteredOn(line -> line.startsWith("retention"))
+                  .containsExactly("retention trimmed topics=brief partitions=8 removed=8"));
     } finally {
       logger.detachAppender(log);
       logger.setLevel(before);

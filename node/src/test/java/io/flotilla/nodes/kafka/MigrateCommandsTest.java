@@ -75,26 +75,26 @@ class MigrateCommandsTest {
       quoteCharacter = '`',
       textBlock =
           """
-      (?s)"topics".*?"users" | "topics": {}, "users" | STOP .*no topic
-      "retention.ms": "\\d+", | `` | STOP .*missing
-      "partitions": 2 | "partitions": 0 | STOP .*missing
-      "unknown": \\[ | $0"quotas" | MISFIT .*cannot list
-      \\*(.*READ) | 10.0.0.1$1 | STOP .*host
-      \\*(.*WRITE) | 10.0.0.1$1 | MISFIT .*host
-      2592000000 | 30d | STOP .*30d
-      compact,delete | compacted | STOP .*compacted
-      WRITE | NEWER | MISFIT
-      DENY | deny it | STOP
-      segment.ms | newer.setting | MISFIT .*newer.setting
-      1500000 | 50000000 | MISFIT .*16000000
-      "partitions": 2 | "partitions": 6000 | MISFIT .*partitions
-      "replicas": 2 | "replicas": 4 | MISFIT .*4 replicas become 3
-      clicks | __clicks | MISFIT .*stays empty
-      "shop"} | "shop", "client-id": "<default>"} | MISFIT .*client ids
-      consumer_byte_rate | request_percentage | MISFIT .*request_percentage
-      "shop"] | "a b"] | MISFIT .*name
-      SCRAM-SHA-512 | GSSAPI | MISFIT .*GSSAPI
-      """)
+          (?s)"topics".*?"users" | "topics": {}, "users" | STOP .*no topic
+          "retention.ms": "\\d+", | `` | STOP .*missing
+          "partitions": 2 | "partitions": 0 | STOP .*missing
+          "unknown": \\[ | $0"quotas" | MISFIT .*cannot list
+          \\*(.*READ) | 10.0.0.1$1 | STOP .*host
+          \\*(.*WRITE) | 10.0.0.1$1 | MISFIT .*host
+          2592000000 | 30d | STOP .*30d
+          compact,delete | compacted | STOP .*compacted
+          WRITE | NEWER | MISFIT
+          DENY | deny it | STOP
+          segment.ms | newer.setting | MISFIT .*newer.setting
+          1500000 | 50000000 | MISFIT .*16000000
+          "partitions": 2 | "partitions": 6000 | MISFIT .*partitions
+          "replicas": 2 | "replicas": 4 | MISFIT .*4 replicas become 3
+          clicks | __clicks | MISFIT .*stays empty
+          "shop"} | "shop", "client-id": "<default>"} | MISFIT .*client ids
+          consumer_byte_rate | request_percentage | MISFIT .*request_percentage
+          "shop"] | "a b"] | MISFIT .*name
+          SCRAM-SHA-512 | GSSAPI | MISFIT .*GSSAPI
+          """)
   void whatIsUnknownOrMissingOrRefusedNeverFits(String from, String to, String finding)
       throws IOException {
     assertThat(check(1, file(from, to)))
@@ -108,15 +108,16 @@ class MigrateCommandsTest {
       quoteCharacter = '`',
       textBlock =
           """
-      (?s).+ | `` | cannot read
-      (?s).+ | null | describes nothing
-      (?s)"groups".* | `` | line 20
-      clicks | orders | line 7: Duplicate field 'orders'
-      , "operation": "READ" | `` | line 14: .*operation
-      "DENY" | null | line 14: .*permission
-      "shop"] | null] | line 11: .*null
-      "unknown" | "more": 1, $0 | more
-      """)
+              (?s).+ | `` | cannot read
+              (?s).+ | null | describes nothing
+              (?s)"groups".* | `` | line 20
+              clicks | orders | line 7: Duplicate .*orders
+              , "operation": "READ" | `` | line 14: .*operation
+              "DENY" | null | line 14: .*permission
+              "shop"] | null] | line 11: .*null
+              "unknown" | "more": 1, $0 | more: Unrecognized
+          "operation" | "more": 1, $0 | acls: 0: more: Unrecognized
+          """)
   void aSlipInAnEditIsNamed(String from, String to, String why) throws IOException {
     assertThat(check(2, file(from, to))).containsPattern(why).doesNotContain("io.flotilla");
   }

@@ -2,7 +2,6 @@ package io.flotilla.nodes.kafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.collect.Streams;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
@@ -25,6 +24,7 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /** Writes requests from JSON and reads responses into maps, by Kafka's schemas. Stateless. */
 final class SchemaCodec {
@@ -85,14 +85,14 @@ final class SchemaCodec {
       case "INT32" -> Integer.valueOf((int) number);
       case "INT64" -> Long.valueOf(number);
       case "FLOAT64" -> Double.valueOf(value.asDouble());
-      case "STRING" -> value.asText();
-      case "UUID" -> value.isMissingNode() ? Uuid.ZERO_UUID : Uuid.fromString(value.asText());
+      case "STRING" -> value.asString();
+      case "UUID" -> value.isMissingNode() ? Uuid.ZERO_UUID : Uuid.fromString(value.asString());
       case "RECORDS" -> records(value);
       case "BYTES" ->
           value.isObject()
               ? ConsumerProtocol.serializeSubscription(
-                  new Subscription(List.of(value.at("/topics/0").asText())))
-              : UTF_8.encode(value.asText());
+                  new Subscription(List.of(value.at("/topics/0").asString())))
+              : UTF_8.encode(value.asString());
       default -> throw new IllegalArgumentException(field + " has the type " + type);
     };
   }
@@ -110,7 +110,7 @@ final class SchemaCodec {
     boolean numbered = batch.has("producer");
     MemoryRecords records =
         MemoryRecords.withIdempotentRecords(
-            Compression.of(batch.path("codec").asText("none")).build(),
+            Compression.of(batch.path("codec").asString("none")).build(),
             batch.path("producer").asLong(-1),
             (short) batch.path("epoch").asInt(numbered ? 0 : -1),
             batch.path("sequence").asInt(numbered ? 0 : -1),

@@ -3,10 +3,6 @@ package io.flotilla.nodes.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.core.json.JsonReadFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.collect.Maps;
 import java.io.EOFException;
 import java.io.IOException;
@@ -24,12 +20,17 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.ResponseHeader;
+import tools.jackson.core.json.JsonReadFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Sends the steps of {@code kafka/requests.txt} to one broker. Not thread-safe. */
 final class ScriptedClient implements AutoCloseable {
   private static final JsonMapper JSON =
       JsonMapper.builder()
-          .enable(JsonReadFeature.ALLOW_UNQUOTED_FIELD_NAMES, JsonReadFeature.ALLOW_SINGLE_QUOTES)
+          .enable(
+              JsonReadFeature.ALLOW_UNQUOTED_PROPERTY_NAMES, JsonReadFeature.ALLOW_SINGLE_QUOTES)
           .build();
 
   private final int port;
@@ -50,10 +51,10 @@ final class ScriptedClient implements AutoCloseable {
     if (version >= 13 && (api == ApiKeys.FETCH || api == ApiKeys.PRODUCE)) {
       for (JsonNode topic : request.path(api == ApiKeys.FETCH ? "topics" : "topic_data")) {
         ((ObjectNode) topic)
-            .put("topic_id", idOf(topic.path("topic").asText(topic.path("name").asText())));
+            .put("topic_id", idOf(topic.path("topic").asString(topic.path("name").asString())));
       }
     }
-    Pattern until = Pattern.compile(request.path("_until").asText());
+    Pattern until = Pattern.compile(request.path("_until").asString());
     Object response = call(api, version, request);
     if (!until.matcher(response.toString()).find()) {
       response =
@@ -66,9 +67,9 @@ final class ScriptedClient implements AutoCloseable {
     }
     for (JsonNode field : request.path("_keep")) {
       Matcher found =
-          Pattern.compile("\\b" + field.asText() + "=([^,}]+)").matcher(response.toString());
+          Pattern.compile("\\b" + field.asString() + "=([^,}]+)").matcher(response.toString());
       assertThat(found.find()).as("%s in %s", field, response).isTrue();
-      kept.put("$" + field.asText(), found.group(1));
+      kept.put("$" + field.asString(), found.group(1));
     }
     return withVariables(response);
   }

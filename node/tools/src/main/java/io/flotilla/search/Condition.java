@@ -1,13 +1,13 @@
 package io.flotilla.search;
 
-import com.fasterxml.jackson.core.JsonPointer;
-import com.fasterxml.jackson.databind.JsonNode;
 import io.flotilla.client.ReceivedEvent;
 import java.math.BigDecimal;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonPointer;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A search condition on events, as it is typed in the command line and in the console. An event
@@ -130,7 +130,7 @@ public final class Condition {
     if (node.isMissingNode()) {
       return null;
     }
-    return node.isValueNode() ? node.asText() : node.toString();
+    return node.isContainer() ? EventFilter.JSON.writeValueAsString(node) : node.asString("null");
   }
 
   private boolean compares(@Nullable BigDecimal found) {

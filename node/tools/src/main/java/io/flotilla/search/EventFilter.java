@@ -1,20 +1,22 @@
 package io.flotilla.search;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import com.google.common.base.Suppliers;
 import io.flotilla.client.Header;
 import io.flotilla.client.ReceivedEvent;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.StreamWriteConstraints;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.MissingNode;
 
 /**
  * The filter of a search or a live view. Key, headers and conditions are each optional, and all
@@ -22,10 +24,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EventFilter implements Predicate<ReceivedEvent> {
 
-  private static final ObjectMapper JSON =
-      new ObjectMapper()
+  private static final int DEPTH_MAX = 1_000;
+
+  /** Text may follow the JSON of a value, as in a line of a log. */
+  static final JsonMapper JSON =
+      JsonMapper.builder(
+              JsonFactory.builder()
+                  .streamReadConstraints(
+                      StreamReadConstraints.builder().maxNestingDepth(DEPTH_MAX).build())
+                  .streamWriteConstraints(
+                      StreamWriteConstraints.builder().maxNestingDepth(DEPTH_MAX).build())
+                  .build())
           .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
-          .configure(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES, false);
+          .disable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+          .build();
 
   private final byte @Nullable [] key;
   private final List<String> headers;
@@ -85,7 +97,7 @@ public final class EventFilter implements Predicate<ReceivedEvent> {
     }
     try {
       return JSON.readTree(value);
-    } catch (IOException | NumberFormatException notJson) {
+    } catch (JacksonException | NumberFormatException notJson) {
       return MissingNode.getInstance();
     }
   }

@@ -2,12 +2,12 @@ package io.flotilla.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** A user can look up the meaning of the reason in an error. */
 final class ExplainErrorCommandTest {
@@ -15,13 +15,13 @@ final class ExplainErrorCommandTest {
   @Test
   void everyReasonOfTheCatalogueIsExplained() throws Exception {
     JsonNode rows =
-        new ObjectMapper().readTree(CommandLineRun.of("explain", "error", "-o", "json").out());
+        JsonMapper.shared().readTree(CommandLineRun.of("explain", "error", "-o", "json").out());
     List<String> explained = new ArrayList<>();
     for (JsonNode row : rows) {
-      explained.add(row.get("reason").asText());
-      assertThat(row.get("because").asText()).as("%s", row).isNotBlank();
-      assertThat(row.get("hint").asText()).as("%s", row).isNotBlank();
-      assertThat(row.get("retry").asText()).as("%s", row).isNotBlank();
+      explained.add(row.get("reason").asString());
+      assertThat(row.get("because").asString()).as("%s", row).isNotBlank();
+      assertThat(row.get("hint").asString()).as("%s", row).isNotBlank();
+      assertThat(row.get("retry").asString()).as("%s", row).isNotBlank();
       assertThat(row.get("exit_code").asInt()).as("%s", row).isPositive();
     }
     for (ErrorReason reason : ErrorReason.values()) {

@@ -2,8 +2,6 @@ package io.flotilla.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -12,6 +10,8 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Tests the output and exit codes of command lines that need no cluster. */
 final class MainTest {
@@ -59,12 +59,11 @@ final class MainTest {
             "--linger", "bench publish --compression none --linger 5ms --linger 0ms",
             "--group", "subscribe orders --group billing --group mailers",
             "--partitions", "topic create orders --partitions 1 --partitions 2")
-        .forEach(
-            (option, line) -> {
-              CommandLineRun run = CommandLineRun.of(line.split(" ", -1));
-              assertThat(run.err()).contains("'" + option + "'", "only once");
-              assertThat(run.exitCode()).isEqualTo(2);
-            });
+        .forEach((option, line) -> {
+          CommandLineRun run = CommandLineRun.of(line.split(" ", -1));
+          assertThat(run.err()).contains("'" + option + "'", "only once");
+          assertThat(run.exitCode()).isEqualTo(2);
+        });
   }
 
   @Test
@@ -89,8 +88,8 @@ final class MainTest {
   @Test
   void withJsonTheErrorIsJson() throws Exception {
     CommandLineRun run = CommandLineRun.of("topik", "-o", "json");
-    JsonNode error = new ObjectMapper().readTree(run.err());
-    assertThat(error.get("reason").asText()).isEqualTo("USAGE");
+    JsonNode error = JsonMapper.shared().readTree(run.err());
+    assertThat(error.get("reason").asString()).isEqualTo("USAGE");
     assertThat(error.get("code").asInt()).isEqualTo(2);
     assertThat(error.has("message") && error.has("where") && error.has("hint")).isTrue();
   }
@@ -184,8 +183,8 @@ final class MainTest {
   @Test
   void versionSupportsJsonOutput() throws Exception {
     JsonNode version =
-        new ObjectMapper().readTree(CommandLineRun.of("version", "-o", "json").out());
-    assertThat(version.get("version").asText()).isNotEmpty();
+        JsonMapper.shared().readTree(CommandLineRun.of("version", "-o", "json").out());
+    assertThat(version.get("version").asString()).isNotEmpty();
   }
 
   @Test

@@ -2,8 +2,6 @@ package io.flotilla.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.reflect.TypeToken;
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.output.Schema;
@@ -14,6 +12,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The output for programs stays compatible. The schema of every command is kept in a file, and
@@ -23,7 +23,7 @@ import picocli.CommandLine;
 final class SchemasTest {
 
   private static final Path KEPT = Path.of("src/test/resources/schemas");
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final JsonMapper JSON = JsonMapper.shared();
 
   @ParameterizedTest
   @MethodSource("io.flotilla.cli.AllCommandsTest#actions")
@@ -52,12 +52,11 @@ final class SchemasTest {
     }
     kept.path("properties")
         .properties()
-        .forEach(
-            field -> {
-              JsonNode found = now.path("properties").path(field.getKey());
-              assertThat(found.isMissingNode()).as(at + " lost " + field.getKey()).isFalse();
-              requireAll(at + "." + field.getKey(), field.getValue(), found);
-            });
+        .forEach(field -> {
+          JsonNode found = now.path("properties").path(field.getKey());
+          assertThat(found.isMissingNode()).as(at + " lost " + field.getKey()).isFalse();
+          requireAll(at + "." + field.getKey(), field.getValue(), found);
+        });
   }
 
   private static JsonNode schema(CommandLine command) {

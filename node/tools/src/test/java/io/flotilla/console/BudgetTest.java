@@ -3,8 +3,6 @@ package io.flotilla.console;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,6 +11,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Limits the console's download size and its number of packages. Skipped without a console. */
 class BudgetTest {
@@ -72,10 +72,10 @@ class BudgetTest {
 
   @Test
   void fewPackagesRunInTheBrowser() throws IOException {
-    JsonNode made = new ObjectMapper().readTree(Path.of("src/console/package.json").toFile());
+    JsonNode made = JsonMapper.shared().readTree(Path.of("src/console/package.json").toFile());
     assertThat(made.path("dependencies").size()).isBetween(1, PACKAGES_MAX);
     JsonNode locked =
-        new ObjectMapper().readTree(Path.of("src/console/package-lock.json").toFile());
+        JsonMapper.shared().readTree(Path.of("src/console/package-lock.json").toFile());
     long run =
         locked.path("packages").properties().stream()
             .filter(each -> each.getKey().startsWith("node_modules/"))

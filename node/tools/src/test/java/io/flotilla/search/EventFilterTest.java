@@ -117,6 +117,17 @@ final class EventFilterTest {
     assertThat(filter().test(event(null, ORDER))).isFalse();
   }
 
+  @Test
+  void textMayFollowTheJsonOfAValue() {
+    assertThat(holds(".id=17", "{\"id\":17} took 3 ms")).isTrue();
+  }
+
+  @Test
+  void aValueMayBeAThousandLevelsDeep() {
+    assertThat(holds("[0]~7", "[".repeat(1_000) + 7 + "]".repeat(1_000))).isTrue();
+    assertThat(holds("[0]~7", "[".repeat(1_001) + 7 + "]".repeat(1_001))).isFalse();
+  }
+
   private static EventFilter filter(String... headers) {
     return new EventFilter("customer-7", List.of(headers), List.of());
   }

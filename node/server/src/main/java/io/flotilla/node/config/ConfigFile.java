@@ -1,9 +1,5 @@
 package io.flotilla.node.config;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
-import com.fasterxml.jackson.dataformat.yaml.YAMLParser;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +10,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.schema.CoreSchema;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.dataformat.yaml.YAMLFactory;
+import tools.jackson.dataformat.yaml.YAMLParser;
+import tools.jackson.dataformat.yaml.YAMLReadFeature;
 
 /**
  * A YAML file as flat keys, each with its value and its line number: {@code node: {dir: d}} is
@@ -35,14 +39,14 @@ final class ConfigFile {
 
   /** Reads the file. Throws ConfigException unless it is a single YAML mapping. */
   static ConfigFile read(Path path) {
-    try (YAMLParser parser = new YAMLFactory().createParser(Files.readAllBytes(path))) {
+    try (YAMLParser parser = parser(Files.readAllBytes(path))) {
       ConfigFile file = new ConfigFile();
       String fault = file.document(parser);
       if (!fault.isEmpty()) {
         throw new ConfigException(path.toString(), List.of(fault + at(line(parser))));
       }
       return file;
-    } catch (JsonProcessingException e) {
+    } catch (JacksonException e) {
       throw new ConfigException(
           path.toString(),
           List.of("not readable as YAML: " + messageOf(e) + at(e.getLocation().getLineNr())));
@@ -51,15 +55,30 @@ final class ConfigFile {
     }
   }
 
+  private static YAMLParser parser(byte[] file) {
+    LoadSettings settings =
+        LoadSettings.builder()
+            .setSchema(new CoreSchema()) // In it, ~ and NULL are absent values.
+            .setAllowDuplicateKeys(true) // A section may be split.
+            .setBufferSize(file.length) // Engine 3.0 fails on an emoji at the end of a full buffer.
+            .build();
+    YAMLFactory yaml =
+        YAMLFactory.builder()
+            .loadSettings(settings)
+            .disable(YAMLReadFeature.PARSE_OCTAL_NUMBERS) // It would refuse 08.
+            .build();
+    return (YAMLParser) yaml.createParser(ObjectReadContext.empty(), file);
+  }
+
   /** The parser's error message, without its multi-line excerpt of the file. */
-  private static String messageOf(JsonProcessingException e) {
+  private static String messageOf(JacksonException e) {
     return e.getOriginalMessage()
         .lines()
         .filter(line -> !line.startsWith(" ") && !line.isBlank())
         .collect(Collectors.joining(", "));
   }
 
-  private String document(YAMLParser parser) throws IOException {
+  private String document(YAMLParser parser) {
     JsonToken first = parser.nextToken();
     if (first == null || first == JsonToken.VALUE_NULL) {
       return "";
@@ -71,8 +90,8 @@ final class ConfigFile {
     return parser.nextToken() == null ? "" : "has a second YAML document; only one is allowed";
   }
 
-  private void object(YAMLParser parser, String prefix) throws IOException {
-    while (parser.nextToken() == JsonToken.FIELD_NAME) {
+  private void object(YAMLParser parser, String prefix) {
+    while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String key = prefix + parser.currentName();
       int line = line(parser);
       JsonToken value = parser.nextToken();
@@ -86,7 +105,7 @@ final class ConfigFile {
     }
   }
 
-  private String list(YAMLParser parser, String key) throws IOException {
+  private String list(YAMLParser parser, String key) {
     List<String> items = new ArrayList<>();
     while (parser.nextToken() != JsonToken.END_ARRAY) {
       if (parser.currentToken().isStructStart()) {
@@ -99,12 +118,12 @@ final class ConfigFile {
     return String.join(",", items);
   }
 
-  private String plain(YAMLParser parser, String key) throws IOException {
+  private String plain(YAMLParser parser, String key) {
     if (parser.isCurrentAlias()) {
       faults.add(
           key + " is a YAML alias, which is not supported: write its value" + at(line(parser)));
     }
-    return parser.getText();
+    return parser.getString();
   }
 
   private void put(String key, String value, int line) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.node.config.ConfigLoader.Given;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -123,13 +124,12 @@ class ConfigLoaderTest {
     assertThat(config.metrics().partitions()).isTrue();
     assertThat(config.metrics().pushes()).isTrue();
     assertThat(config.metrics().topicsMax()).isEqualTo(200);
-    assertThatThrownBy(
-            () ->
-                load(
-                    THREE
-                        + "metrics: {topics-max: 5000, groups-max: -1, otlp-url: c,"
-                        + " otlp-interval: 1ms}",
-                    Map.of()))
+    assertThatThrownBy(() ->
+            load(
+                THREE
+                    + "metrics: {topics-max: 5000, groups-max: -1, otlp-url: c,"
+                    + " otlp-interval: 1ms}",
+                Map.of()))
         .hasMessageContaining("metrics.topics-max must be 0 to 1000")
         .hasMessageContaining("metrics.groups-max must be 0 to 1000")
         .hasMessageContaining("metrics.otlp-url must be an http or https address, or empty")
@@ -203,11 +203,8 @@ class ConfigLoaderTest {
 
   @Test
   void aClusterHasOneThreeOrFiveNodesWithAddressesOfTheirOwn() {
-    assertThatThrownBy(
-            () ->
-                load(
-                    "node: {id: 1, dir: d}\ncluster: {nodes: [\"1@a:1:2\", \"1@a:1:3\"]}",
-                    Map.of()))
+    assertThatThrownBy(() ->
+            load("node: {id: 1, dir: d}\ncluster: {nodes: [\"1@a:1:2\", \"1@a:1:3\"]}", Map.of()))
         .hasMessageContaining("cluster.nodes names 2 nodes; 1, 3 or 5 form a cluster")
         .hasMessageContaining("id 1 occurs twice")
         .hasMessageContaining("uses an address that is taken");
@@ -378,6 +375,28 @@ class ConfigLoaderTest {
                     .singleElement()
                     .asString()
                     .matches("not readable as YAML: \\S.*\\S \\(line 3\\)"));
+  }
+
+  @Test
+  void everyFormOfNullIsAbsentAndAllOtherValuesAreText() throws IOException {
+    Path file = folder.resolve("values.yaml");
+    for (String absent : List.of("", "~", "null", "Null", "NULL")) {
+      assertThat(ConfigFile.read(Files.writeString(file, "a: " + absent)).keys()).isEmpty();
+    }
+    for (String text : List.of("08", "010", "1_000", "0x1F", "no", "On", "1:30")) {
+      assertThat(ConfigFile.read(Files.writeString(file, "a: " + text)).value("a")).isEqualTo(text);
+    }
+  }
+
+  @Test
+  void aFileIsUtf8WithAnyCharacterAtAnyPlace() throws IOException {
+    Path file = folder.resolve("text.yaml");
+    for (String start : List.of("\uFEFF#", "\uFEFF# ")) {
+      Files.writeString(file, start + "😀".repeat(2_000) + "\r\na: é");
+      assertThat(ConfigFile.read(file).value("a")).isEqualTo("é");
+    }
+    Files.writeString(file, "a: é\nb: 1", StandardCharsets.ISO_8859_1);
+    assertThatThrownBy(() -> ConfigFile.read(file)).hasMessageContaining("UTF-8");
   }
 
   @Test

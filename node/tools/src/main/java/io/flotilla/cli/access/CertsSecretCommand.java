@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import tools.jackson.core.JacksonException;
 
 /** {@code flotilla certs secret NAME}. */
 @Examples(
@@ -50,7 +51,7 @@ final class CertsSecretCommand extends Action<CertsSecretCommand.Output> {
     boolean made;
     try {
       made = KubernetesApi.of(printer.terminal().environment(), account).createSecret(name, files);
-    } catch (IOException e) {
+    } catch (IOException | JacksonException e) {
       throw CliException.local(
           "cannot create the Secret " + name,
           e.toString(),

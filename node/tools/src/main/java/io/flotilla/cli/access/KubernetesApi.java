@@ -1,7 +1,5 @@
 package io.flotilla.cli.access;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.flotilla.text.DisplayFormat;
 import java.io.IOException;
 import java.io.InputStream;
@@ -19,6 +17,7 @@ import java.time.Duration;
 import java.util.Map;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * A client for the API server of the Kubernetes cluster in which this process runs. Calls block.
@@ -43,10 +42,9 @@ record KubernetesApi(String server, Path account) {
   /** Returns false if a secret with this name exists. Only one concurrent caller succeeds. */
   boolean createSecret(String name, Map<String, String> files)
       throws IOException, InterruptedException {
-    ObjectMapper json = new ObjectMapper();
-    ObjectNode secret = json.createObjectNode().put("apiVersion", "v1").put("kind", "Secret");
-    secret.putObject("metadata").put("name", name);
-    secret.putPOJO("stringData", files);
+    JsonMapper json = JsonMapper.shared();
+    var secret = json.createObjectNode().put("apiVersion", "v1").put("kind", "Secret");
+    secret.putPOJO("stringData", files).putObject("metadata").put("name", name);
     URI secrets =
         URI.create("https://" + server + "/api/v1/namespaces/" + read("namespace") + "/secrets");
     HttpRequest request =
@@ -64,13 +62,10 @@ record KubernetesApi(String server, Path account) {
     return switch (response.statusCode()) {
       case HttpURLConnection.HTTP_CREATED -> true;
       case HttpURLConnection.HTTP_CONFLICT -> false;
-      default ->
-          throw new IOException(
-              server
-                  + " answers "
-                  + response.statusCode()
-                  + ": "
-                  + json.readTree(response.body()).path("message").asText());
+      default -> {
+        String message = json.readTree(response.body()).path("message").asString();
+        throw new IOException(server + " answers " + response.statusCode() + ": " + message);
+      }
     };
   }
 

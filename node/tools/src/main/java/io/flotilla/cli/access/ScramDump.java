@@ -1,8 +1,5 @@
 package io.flotilla.cli.access;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.client.PasswordKeys;
 import java.io.BufferedReader;
@@ -13,11 +10,16 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Reads SCRAM credentials from the output of Kafka's tools. Later lines win. Stateless. */
 final class ScramDump {
 
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final JsonMapper JSON =
+      JsonMapper.builder().disable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS).build();
 
   /** Only a line's first brace counts, since other records hold text that users have chosen. */
   private static final Pattern KRAFT =
@@ -53,7 +55,7 @@ final class ScramDump {
           }
         }
       }
-    } catch (JsonProcessingException e) { // Its message could quote a key.
+    } catch (JacksonException e) { // Its message could quote a key.
       throw CliException.usage(
           "cannot read " + file, "a SCRAM record is not valid JSON", "dump the metadata again");
     }
@@ -63,7 +65,7 @@ final class ScramDump {
   private static void replay(
       JsonNode data, boolean removes, Map<String, Map<String, PasswordKeys>> users) {
     String mechanism = "SCRAM-SHA-" + 256 * data.path("mechanism").asInt();
-    var passwords = users.computeIfAbsent(data.path("name").asText(), name -> new TreeMap<>());
+    var passwords = users.computeIfAbsent(data.path("name").asString(), name -> new TreeMap<>());
     if (removes) {
       passwords.remove(mechanism);
     } else {
@@ -72,9 +74,9 @@ final class ScramDump {
           new PasswordKeys(
               mechanism,
               data.path("iterations").asInt(),
-              data.path("salt").asText(),
-              data.path("storedKey").asText(),
-              data.path("serverKey").asText()));
+              data.path("salt").asString(),
+              data.path("storedKey").asString(),
+              data.path("serverKey").asString()));
     }
   }
 }

@@ -1,8 +1,5 @@
 package io.flotilla.cli.local;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.flotilla.ca.ClusterFile;
@@ -11,6 +8,7 @@ import io.flotilla.cli.output.Json;
 import io.flotilla.cli.output.Text;
 import io.flotilla.cli.settings.Logins;
 import io.flotilla.client.FlotillaClient;
+import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -27,6 +25,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The folder of a local cluster. {@code cluster.json} stores the ports, which are chosen at first
@@ -156,20 +158,16 @@ public final class ClusterFolder {
     NodeAddresses more =
         Ports.next(nextId(), first.grpcPort())
             .withKafkaPort(Ports.kafka(nextId(), first.id(), first.kafkaPort()));
-    return change(
-        now ->
-            now.stream().anyMatch(node -> node.id() == more.id()) // Added by another process.
-                ? now
-                : Stream.concat(now.stream(), Stream.of(more)).toList());
+    return change(now ->
+        now.stream().anyMatch(node -> node.id() == more.id()) // Added by another process.
+            ? now
+            : Stream.concat(now.stream(), Stream.of(more)).toList());
   }
 
   /** Returns this folder with Kafka ports that begin at this one for node 1; 0 closes them. */
   public ClusterFolder withKafkaPort(int first) throws IOException {
-    return change(
-        now ->
-            now.stream()
-                .map(node -> node.withKafkaPort(Ports.kafka(node.id(), 1, first)))
-                .toList());
+    return change(now ->
+        now.stream().map(node -> node.withKafkaPort(Ports.kafka(node.id(), 1, first))).toList());
   }
 
   /** Changes the node list under a file lock, because several {@code flotilla up} processes may. */
@@ -199,27 +197,37 @@ public final class ClusterFolder {
   /** Opens the cluster in the folder. */
   public static ClusterFolder open(Path path) throws IOException {
     Path plan = path.resolve(PLAN);
-    try {
+    try (var in = new FileInputStream(plan.toFile())) {
       List<NodeAddresses> places = new ArrayList<>();
-      JsonNode json = new ObjectMapper().readTree(plan.toFile());
+      JsonNode json =
+          JsonMapper.shared()
+              .reader()
+              .without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+              .readTree(in);
       for (JsonNode node : json.required("nodes")) {
         places.add(
             new NodeAddresses(
                 node.required("id").intValue(),
-                node.required("host").textValue(),
+                node.required("host").stringValue(),
                 node.required("grpc_port").intValue(),
                 node.required("http_port").intValue(),
                 node.required("raft_port").intValue(),
                 node.required("console_port").intValue(),
-                node.path("kafka_port").intValue())); // Version 0.1.0 wrote none.
+                node.path("kafka_port").intValue(0))); // Version 0.1.0 wrote none.
       }
-      List<String> founders = new ArrayList<>();
-      json.required("founders").forEach(founder -> founders.add(founder.textValue()));
+      var founders = json.required("founders").valueStream().map(JsonNode::stringValue).toList();
       return new ClusterFolder(path.toAbsolutePath().normalize(), new Plan(places, founders), "");
-    } catch (JsonProcessingException | IllegalArgumentException e) {
+    } catch (JacksonException e) {
       throw CliException.local(
-          "cannot use " + plan, "it is not what flotilla up wrote: " + e.getMessage(), "fix it");
+          "cannot use " + plan,
+          "it is not what flotilla up wrote: " + e.getOriginalMessage() + line(e),
+          "fix it");
     }
+  }
+
+  private static String line(JacksonException e) {
+    int line = e.getLocation() == null ? 0 : e.getLocation().getLineNr();
+    return line > 0 ? " (line " + line + ")" : "";
   }
 
   public Path path() {
@@ -235,16 +243,14 @@ public final class ClusterFolder {
     return nodes.stream()
         .filter(node -> node.id() == id)
         .findFirst()
-        .orElseThrow(
-            () ->
-                CliException.usage(
-                    "there is no node " + id + " in " + path,
-                    "its nodes are "
-                        + Text.join(", ", nodes.stream().map(NodeAddresses::id).toList()),
-                    "start one of them, or add one: flotilla up --data "
-                        + path
-                        + " --node "
-                        + nextId()));
+        .orElseThrow(() ->
+            CliException.usage(
+                "there is no node " + id + " in " + path,
+                "its nodes are " + Text.join(", ", nodes.stream().map(NodeAddresses::id).toList()),
+                "start one of them, or add one: flotilla up --data "
+                    + path
+                    + " --node "
+                    + nextId()));
   }
 
   /** All client addresses, for {@code --server}. */
@@ -302,7 +308,8 @@ public final class ClusterFolder {
         raft.port: %d
         raft.stop-wait-max: 3s
         http: {port: %d, console.port: %d}
-        %s%s%s%s"""
+        %s%s%s%s\
+        """
             .formatted(
                 node.id(),
                 Json.line(data(node).toString()),

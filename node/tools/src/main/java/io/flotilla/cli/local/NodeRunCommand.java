@@ -1,7 +1,7 @@
 package io.flotilla.cli.local;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import static java.util.stream.Collectors.joining;
+
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.CliException;
@@ -13,6 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /** {@code flotilla node run}: runs one node in this process, or only checks its configuration. */
 @Examples(
@@ -96,18 +99,15 @@ public final class NodeRunCommand extends Action<NodeOutput> {
           "add --config FILE");
     }
     String found = Server.installed().check(file, printer.terminal().environment());
-    ObjectMapper mapper = new ObjectMapper();
-    ObjectNode json = mapper.readValue(found, ObjectNode.class);
+    ObjectNode json = JsonMapper.shared().readValue(found, ObjectNode.class);
     if (json.has("faults")) {
-      List<String> faults = new ArrayList<>();
-      json.get("faults").forEach(fault -> faults.add(fault.asText()));
       throw CliException.usage(
           "no node can start with " + file,
-          String.join("; ", faults),
+          json.get("faults").valueStream().map(JsonNode::asString).collect(joining("; ")),
           "correct these errors, then check it again; nothing was started");
     }
     json.put("config", file.toString());
-    printer.one(mapper.treeToValue(json, NodeOutput.class), NodeOutput::text);
+    printer.one(JsonMapper.shared().treeToValue(json, NodeOutput.class), NodeOutput::text);
     return ExitCode.DONE;
   }
 }

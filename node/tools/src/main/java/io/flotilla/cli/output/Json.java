@@ -1,16 +1,10 @@
 package io.flotilla.cli.output;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.util.DefaultIndenter;
-import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
 import com.google.common.base.CaseFormat;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import java.io.IOException;
 import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
 import java.time.Instant;
@@ -21,6 +15,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.PrettyPrinter;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.StreamWriteConstraints;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.core.util.DefaultIndenter;
+import tools.jackson.core.util.DefaultPrettyPrinter;
 
 /**
  * Writes records as JSON: a component becomes a field in snake case, an absent value {@code null},
@@ -29,7 +32,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Json {
 
-  public static final JsonFactory FACTORY = new JsonFactory();
+  private static final int DEPTH_MAX = 1_000;
+
+  /**
+   * It escapes characters beyond U+FFFF in bytes. Stored values have this form, and {@code
+   * subscribe} shows a value as JSON only if publishing would store the same bytes.
+   */
+  public static final JsonFactory FACTORY =
+      JsonFactory.builder()
+          .disable(JsonWriteFeature.COMBINE_UNICODE_SURROGATES_IN_UTF8)
+          .streamReadConstraints(StreamReadConstraints.builder().maxNestingDepth(DEPTH_MAX).build())
+          .streamWriteConstraints(
+              StreamWriteConstraints.builder().maxNestingDepth(DEPTH_MAX).build())
+          .build();
 
   private static final DateTimeFormatter RFC_3339 =
       new DateTimeFormatterBuilder().appendInstant(3).toFormatter();
@@ -38,16 +53,20 @@ public final class Json {
 
   /** Multi-line JSON, for {@code -o json}. */
   public static String pretty(Object value) {
-    DefaultIndenter indent = new DefaultIndenter("  ", "\n");
-    DefaultPrettyPrinter printer = new DefaultPrettyPrinter();
-    printer.indentObjectsWith(indent);
-    printer.indentArraysWith(indent);
-    return write(value, printer);
+    return write(
+        value,
+        new ObjectWriteContext.Base() {
+          @Override
+          public PrettyPrinter getPrettyPrinter() {
+            DefaultIndenter indent = new DefaultIndenter("  ", "\n");
+            return new DefaultPrettyPrinter().withObjectIndenter(indent).withArrayIndenter(indent);
+          }
+        });
   }
 
   /** Single-line JSON, for {@code -o ndjson}. */
   public static String line(Object value) {
-    return write(value, null);
+    return write(value, ObjectWriteContext.empty());
   }
 
   /** RFC 3339, UTC, milliseconds. */
@@ -55,74 +74,60 @@ public final class Json {
     return RFC_3339.format(instant.atOffset(ZoneOffset.UTC));
   }
 
-  private static String write(Object value, @Nullable DefaultPrettyPrinter printer) {
+  private static String write(Object value, ObjectWriteContext context) {
     StringWriter text = new StringWriter();
-    try (JsonGenerator generator = FACTORY.createGenerator(text)) {
-      if (printer != null) {
-        generator.setPrettyPrinter(printer);
-      }
+    try (JsonGenerator generator = FACTORY.createGenerator(context, text)) {
       writeValue(generator, value);
-    } catch (IOException impossible) {
-      throw new UncheckedIOException(impossible);
     }
     return text.toString();
   }
 
-  private static void writeValue(JsonGenerator generator, @Nullable Object value)
-      throws IOException {
-    if (value == null) {
-      generator.writeNull();
-    } else if (value instanceof String text) {
-      generator.writeString(text);
-    } else if (value instanceof Integer || value instanceof Long) {
-      generator.writeNumber(((Number) value).longValue());
-    } else if (value instanceof Double number) {
-      generator.writeNumber(number);
-    } else if (value instanceof Boolean truth) {
-      generator.writeBoolean(truth);
-    } else if (value instanceof Instant instant) {
-      generator.writeString(time(instant));
-    } else if (value instanceof List<?> list) {
-      generator.writeStartArray();
-      for (Object each : list) {
-        writeValue(generator, each);
+  private static void writeValue(JsonGenerator generator, @Nullable Object value) {
+    switch (value) {
+      case null -> generator.writeNull();
+      case String text -> generator.writeString(text);
+      case Integer number -> generator.writeNumber(number);
+      case Long number -> generator.writeNumber(number);
+      case Double number -> generator.writeNumber(number);
+      case Boolean truth -> generator.writeBoolean(truth);
+      case Instant instant -> generator.writeString(time(instant));
+      case List<?> list -> {
+        generator.writeStartArray();
+        list.forEach(each -> writeValue(generator, each));
+        generator.writeEndArray();
       }
-      generator.writeEndArray();
-    } else if (value instanceof Map<?, ?> map) {
-      generator.writeStartObject();
-      for (Map.Entry<?, ?> entry : map.entrySet()) {
-        generator.writeFieldName(String.valueOf(entry.getKey()));
-        writeValue(generator, entry.getValue());
+      case Map<?, ?> map -> {
+        generator.writeStartObject();
+        map.forEach((key, each) -> writeValue(generator.writeName(String.valueOf(key)), each));
+        generator.writeEndObject();
       }
-      generator.writeEndObject();
-    } else if (value instanceof Record record) {
-      writeRecord(generator, record);
-    } else if (value instanceof Message message) {
-      writeMessage(generator, message);
-    } else if (value instanceof EnumValueDescriptor constant) {
-      String type =
-          CaseFormat.UPPER_CAMEL.to(CaseFormat.UPPER_UNDERSCORE, constant.getType().getName());
-      String word =
-          constant.getIndex() > 0 ? constant.getName().replace(type + "_", "") : "unknown";
-      generator.writeString(word.toLowerCase(Locale.ROOT));
-    } else {
-      throw new IllegalArgumentException("no JSON form for " + value.getClass());
+      case Record record -> writeRecord(generator, record);
+      case Message message -> writeMessage(generator, message);
+      case EnumValueDescriptor constant -> generator.writeString(word(constant));
+      default -> throw new IllegalArgumentException("no JSON form for " + value.getClass());
     }
   }
 
-  private static void writeRecord(JsonGenerator generator, Record record) throws IOException {
+  private static String word(EnumValueDescriptor constant) {
+    String type =
+        CaseFormat.UPPER_CAMEL.to(CaseFormat.UPPER_UNDERSCORE, constant.getType().getName());
+    String word = constant.getIndex() > 0 ? constant.getName().replace(type + "_", "") : "unknown";
+    return word.toLowerCase(Locale.ROOT);
+  }
+
+  private static void writeRecord(JsonGenerator generator, Record record) {
     generator.writeStartObject();
     for (RecordComponent component : record.getClass().getRecordComponents()) {
-      generator.writeFieldName(fieldName(component.getName()));
+      generator.writeName(fieldName(component.getName()));
       writeValue(generator, valueOf(record, component));
     }
     generator.writeEndObject();
   }
 
-  private static void writeMessage(JsonGenerator generator, Message message) throws IOException {
+  private static void writeMessage(JsonGenerator generator, Message message) {
     generator.writeStartObject();
     for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
-      generator.writeFieldName(fieldName(field));
+      generator.writeName(fieldName(field));
       Object value = message.getField(field);
       if ((field.hasPresence() || isTime(field)) && !message.hasField(field)) {
         generator.writeNull();

@@ -1,16 +1,16 @@
 package io.flotilla.cli.publish;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import io.flotilla.cli.output.Json;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectWriteContext;
 
 /**
  * Converts a JSON value to bytes: a string to its text, anything else to compact JSON. Stateless.
@@ -20,10 +20,10 @@ public final class JsonBytes {
   private JsonBytes() {}
 
   /** Consumes the parser's current value; null for a JSON null. */
-  static byte @Nullable [] of(JsonParser parser) throws IOException, BadLineException {
+  static byte @Nullable [] of(JsonParser parser) throws BadLineException {
     return switch (parser.currentToken()) {
       case VALUE_NULL -> null;
-      case VALUE_STRING -> utf8(parser.getText());
+      case VALUE_STRING -> utf8(parser.getString());
       default -> compact(parser);
     };
   }
@@ -41,29 +41,21 @@ public final class JsonBytes {
   }
 
   /** Consumes a value and writes it without whitespace. Numbers keep their original form. */
-  public static byte[] compact(JsonParser parser) throws IOException {
+  public static byte[] compact(JsonParser parser) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (JsonGenerator generator = Json.FACTORY.createGenerator(bytes)) {
+    try (JsonGenerator generator =
+        Json.FACTORY.createGenerator(ObjectWriteContext.empty(), bytes)) {
       int depth = 0;
-      JsonToken token = parser.currentToken();
-      while (true) {
+      do {
+        JsonToken token = parser.currentToken();
         depth += token.isStructStart() ? 1 : token.isStructEnd() ? -1 : 0;
-        copy(token, parser, generator);
-        if (depth == 0) {
-          break;
+        if (token.isNumeric()) {
+          generator.writeNumber(parser.getString());
+        } else {
+          generator.copyCurrentEvent(parser);
         }
-        token = parser.nextToken();
-      }
+      } while (depth > 0 && parser.nextToken() != null);
     }
     return bytes.toByteArray();
-  }
-
-  private static void copy(JsonToken token, JsonParser parser, JsonGenerator generator)
-      throws IOException {
-    if (token.isNumeric()) {
-      generator.writeNumber(parser.getText());
-    } else {
-      generator.copyCurrentEvent(parser);
-    }
   }
 }

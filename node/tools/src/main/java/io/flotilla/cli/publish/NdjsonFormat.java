@@ -1,14 +1,9 @@
 package io.flotilla.cli.publish;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
 import com.google.common.collect.Iterables;
 import io.flotilla.cli.output.Json;
 import io.flotilla.client.Event;
 import io.flotilla.client.Header;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -17,6 +12,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
 
 /**
  * Parses a line of {@code {"key","value","headers","timestamp"}} into an event. A string value is
@@ -32,7 +31,7 @@ final class NdjsonFormat {
 
   /** Returns null if the line holds no event. */
   @Nullable Event parse(byte[] line) throws BadLineException {
-    try (JsonParser parser = Json.FACTORY.createParser(line)) {
+    try (JsonParser parser = Json.FACTORY.createParser(ObjectReadContext.empty(), line)) {
       JsonToken first = parser.nextToken();
       if (first == null) {
         return null;
@@ -45,18 +44,18 @@ final class NdjsonFormat {
         throw new BadLineException("there is more after the JSON object");
       }
       return event;
-    } catch (JsonProcessingException e) {
-      throw new BadLineException("it is not valid JSON: " + e.getOriginalMessage() + column(e));
-    } catch (IOException impossible) {
-      throw new UncheckedIOException(impossible);
+    } catch (JacksonException e) {
+      throw new BadLineException("it is not valid JSON: " + fault(e));
     }
   }
 
-  private static String column(JsonProcessingException e) {
-    return e.getLocation() == null ? "" : " (column " + e.getLocation().getColumnNr() + ")";
+  private static String fault(JacksonException e) {
+    int column = e.getLocation() == null ? 0 : e.getLocation().getColumnNr();
+    return e.getOriginalMessage().replaceFirst(" \\(start marker at .*", "")
+        + (column > 0 ? " (column " + column + ")" : "");
   }
 
-  private static Event object(JsonParser parser) throws IOException, BadLineException {
+  private static Event object(JsonParser parser) throws BadLineException {
     byte[] key = null;
     byte[] value = null;
     List<Header> headers = new ArrayList<>();
@@ -84,11 +83,11 @@ final class NdjsonFormat {
     return new Event(key, value, ordered(headers, order), timestamp);
   }
 
-  private static List<String> names(JsonParser parser) throws IOException, BadLineException {
+  private static List<String> names(JsonParser parser) throws BadLineException {
     List<String> names = new ArrayList<>();
     if (parser.currentToken() == JsonToken.START_ARRAY) {
       while (parser.nextToken() == JsonToken.VALUE_STRING) {
-        names.add(parser.getText());
+        names.add(parser.getString());
       }
     }
     if (parser.currentToken() != JsonToken.END_ARRAY) {
@@ -111,7 +110,7 @@ final class NdjsonFormat {
     return ordered;
   }
 
-  private static void skip(String field, JsonParser parser) throws IOException, BadLineException {
+  private static void skip(String field, JsonParser parser) throws BadLineException {
     if (!FROM_SUBSCRIBE.contains(field)) {
       throw new BadLineException(
           "it has the unknown field \"" + field + "\"; known are key, value, headers, timestamp");
@@ -119,28 +118,27 @@ final class NdjsonFormat {
     parser.skipChildren();
   }
 
-  private static byte @Nullable [] key(JsonParser parser) throws IOException, BadLineException {
+  private static byte @Nullable [] key(JsonParser parser) throws BadLineException {
     return switch (parser.currentToken()) {
       case VALUE_NULL -> null;
-      case VALUE_STRING -> JsonBytes.utf8(parser.getText());
+      case VALUE_STRING -> JsonBytes.utf8(parser.getString());
       default -> throw new BadLineException("\"key\" is neither a string nor null");
     };
   }
 
-  private static byte @Nullable [] base64(String field, JsonParser parser)
-      throws IOException, BadLineException {
+  private static byte @Nullable [] base64(String field, JsonParser parser) throws BadLineException {
     if (parser.currentToken() == JsonToken.VALUE_NULL) {
       return null;
     }
     try {
-      return Base64.getDecoder().decode(parser.getText());
+      return Base64.getDecoder().decode(parser.getString());
     } catch (IllegalArgumentException e) {
       throw new BadLineException("\"" + field + "\" is not base64: " + e.getMessage());
     }
   }
 
   private static void headers(String field, JsonParser parser, List<Header> into)
-      throws IOException, BadLineException {
+      throws BadLineException {
     if (parser.currentToken() == JsonToken.VALUE_NULL) {
       return;
     }
@@ -160,12 +158,12 @@ final class NdjsonFormat {
   }
 
   private static Header header(String field, String name, JsonParser parser)
-      throws IOException, BadLineException {
+      throws BadLineException {
     if (parser.currentToken() != JsonToken.VALUE_STRING) {
       throw new BadLineException("header \"" + name + "\" is neither a string nor a list of them");
     }
     byte[] value =
-        field.equals("headers") ? JsonBytes.utf8(parser.getText()) : base64(field, parser);
+        field.equals("headers") ? JsonBytes.utf8(parser.getString()) : base64(field, parser);
     return new Header(name, Objects.requireNonNull(value));
   }
 }

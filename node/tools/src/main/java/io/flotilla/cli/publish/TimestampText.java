@@ -1,25 +1,24 @@
 package io.flotilla.cli.publish;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonParser.NumberType;
 import io.flotilla.client.StartPosition;
-import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonParser.NumberType;
 
 /** Parses a timestamp: RFC 3339, or milliseconds since 1970. Stateless. */
 final class TimestampText {
 
   private TimestampText() {}
 
-  static @Nullable Instant of(JsonParser parser) throws IOException, BadLineException {
+  static @Nullable Instant of(JsonParser parser) throws BadLineException {
     return switch (parser.currentToken()) {
       case VALUE_NULL -> null;
-      case VALUE_STRING -> inRange(parse(parser.getText()), parser.getText());
-      case VALUE_NUMBER_INT -> inRange(millis(parser), parser.getText());
-      default -> throw bad(parser.getText());
+      case VALUE_STRING -> inRange(parse(parser.getString()), parser.getString());
+      case VALUE_NUMBER_INT -> inRange(millis(parser), parser.getString());
+      default -> throw bad(parser.getString());
     };
   }
 
@@ -31,9 +30,9 @@ final class TimestampText {
     }
   }
 
-  private static Instant millis(JsonParser parser) throws IOException, BadLineException {
+  private static Instant millis(JsonParser parser) throws BadLineException {
     if (parser.getNumberType() == NumberType.BIG_INTEGER) {
-      throw bad(parser.getText());
+      throw bad(parser.getString());
     }
     return Instant.ofEpochMilli(parser.getLongValue());
   }

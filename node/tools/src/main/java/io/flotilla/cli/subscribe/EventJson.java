@@ -1,16 +1,11 @@
 package io.flotilla.cli.subscribe;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import com.google.common.base.Utf8;
 import io.flotilla.cli.output.Json;
 import io.flotilla.cli.publish.JsonBytes;
 import io.flotilla.client.Header;
 import io.flotilla.client.ReceivedEvent;
-import java.io.IOException;
 import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -21,6 +16,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
 
 /**
  * Writes an event as one line of JSON that {@code publish --format ndjson} accepts unchanged.
@@ -47,55 +47,50 @@ public final class EventJson {
 
   static String line(ReceivedEvent event) {
     StringWriter text = new StringWriter();
-    try (JsonGenerator json = Json.FACTORY.createGenerator(text)) {
+    try (JsonGenerator json = Json.FACTORY.createGenerator(ObjectWriteContext.empty(), text)) {
       json.writeStartObject();
-      json.writeStringField("topic", event.topic());
-      json.writeNumberField("partition", event.partition());
-      json.writeNumberField("offset", event.offset());
-      json.writeStringField("timestamp", Json.time(event.timestamp()));
-      json.writeStringField("append_time", Json.time(event.appendTime()));
+      json.writeStringProperty("topic", event.topic());
+      json.writeNumberProperty("partition", event.partition());
+      json.writeNumberProperty("offset", event.offset());
+      json.writeStringProperty("timestamp", Json.time(event.timestamp()));
+      json.writeStringProperty("append_time", Json.time(event.appendTime()));
       text(json, "key", event.key());
       value(json, event.value());
       headers(json, event.headers());
       json.writeEndObject();
-    } catch (IOException impossible) {
-      throw new UncheckedIOException(impossible);
     }
     return text.toString();
   }
 
-  private static void value(JsonGenerator json, byte @Nullable [] value) throws IOException {
+  private static void value(JsonGenerator json, byte @Nullable [] value) {
     if (value != null && isCompactJson(value)) {
-      json.writeFieldName("value");
-      json.writeRawValue(new String(value, StandardCharsets.UTF_8));
+      json.writeName("value").writeRawValue(new String(value, StandardCharsets.UTF_8));
     } else {
       text(json, "value", value);
     }
   }
 
-  private static void text(JsonGenerator json, String field, byte @Nullable [] bytes)
-      throws IOException {
+  private static void text(JsonGenerator json, String field, byte @Nullable [] bytes) {
     if (bytes == null) {
-      json.writeNullField(field);
+      json.writeNullProperty(field);
     } else if (Utf8.isWellFormed(bytes)) {
-      json.writeStringField(field, new String(bytes, StandardCharsets.UTF_8));
+      json.writeStringProperty(field, new String(bytes, StandardCharsets.UTF_8));
     } else {
-      json.writeStringField(field + "_base64", Base64.getEncoder().encodeToString(bytes));
+      json.writeStringProperty(field + "_base64", Base64.getEncoder().encodeToString(bytes));
     }
   }
 
-  private static void headers(JsonGenerator json, List<Header> headers) throws IOException {
+  private static void headers(JsonGenerator json, List<Header> headers) {
     Map<String, List<Header>> texts = new LinkedHashMap<>();
     Map<String, List<Header>> binary = new LinkedHashMap<>();
     for (Header header : headers) {
       texts.computeIfAbsent(header.key(), name -> new ArrayList<>()).add(header);
     }
-    texts.forEach(
-        (name, values) -> {
-          if (values.stream().anyMatch(value -> !Utf8.isWellFormed(value.value()))) {
-            binary.put(name, values);
-          }
-        });
+    texts.forEach((name, values) -> {
+      if (values.stream().anyMatch(value -> !Utf8.isWellFormed(value.value()))) {
+        binary.put(name, values);
+      }
+    });
     texts.keySet().removeAll(binary.keySet());
     headers(json, "headers", texts, Header::valueText);
     if (!binary.isEmpty()) {
@@ -106,10 +101,8 @@ public final class EventJson {
     texts.values().forEach(written::addAll);
     binary.values().forEach(written::addAll);
     if (!written.equals(headers)) {
-      json.writeArrayFieldStart("header_order");
-      for (Header header : headers) {
-        json.writeString(header.key());
-      }
+      json.writeArrayPropertyStart("header_order");
+      headers.forEach(header -> json.writeString(header.key()));
       json.writeEndArray();
     }
   }
@@ -118,21 +111,16 @@ public final class EventJson {
       JsonGenerator json,
       String field,
       Map<String, List<Header>> byName,
-      Function<Header, String> shown)
-      throws IOException {
-    json.writeObjectFieldStart(field);
-    for (Map.Entry<String, List<Header>> entry : byName.entrySet()) {
-      json.writeFieldName(entry.getKey());
-      if (entry.getValue().size() == 1) {
-        json.writeString(shown.apply(entry.getValue().get(0)));
+      Function<Header, String> shown) {
+    json.writeObjectPropertyStart(field);
+    byName.forEach((name, headers) -> {
+      String[] values = headers.stream().map(shown).toArray(String[]::new);
+      if (values.length == 1) {
+        json.writeStringProperty(name, values[0]);
       } else {
-        json.writeStartArray();
-        for (Header value : entry.getValue()) {
-          json.writeString(shown.apply(value));
-        }
-        json.writeEndArray();
+        json.writeName(name).writeArray(values, 0, values.length);
       }
-    }
+    });
     json.writeEndObject();
   }
 
@@ -144,13 +132,11 @@ public final class EventJson {
     if (bytes.length < 2 || (bytes[0] != '{' && bytes[0] != '[')) {
       return false;
     }
-    try (JsonParser parser = Json.FACTORY.createParser(bytes)) {
-      JsonToken first = parser.nextToken();
-      return first != null
-          && first.isStructStart()
+    try (JsonParser parser = Json.FACTORY.createParser(ObjectReadContext.empty(), bytes)) {
+      return parser.nextToken() != null
           && Arrays.equals(JsonBytes.compact(parser), bytes)
           && parser.nextToken() == null;
-    } catch (IOException notJson) {
+    } catch (JacksonException notJson) {
       return false;
     }
   }

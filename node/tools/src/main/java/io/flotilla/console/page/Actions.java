@@ -1,6 +1,5 @@
 package io.flotilla.console.page;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.primitives.Ints;
 import com.google.common.primitives.Longs;
 import io.flotilla.client.Admin;
@@ -38,6 +37,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The changes that the console can make, using the same calls as any client. Each action returns a
@@ -108,7 +108,7 @@ public final class Actions {
   private Object alterTopic(JsonNode wish) throws InterruptedException {
     String name = text(wish, "name");
     Set<TopicSettings.Name> reset = EnumSet.noneOf(TopicSettings.Name.class);
-    wish.path("reset").forEach(each -> reset.add(setting(each.asText())));
+    wish.path("reset").forEach(each -> reset.add(setting(word(each))));
     sameTopic(wish, name);
     admin().alterTopic(TopicChange.of(name, settings(wish.path("settings"))).withReset(reset));
     monitor.freshSample();
@@ -147,7 +147,7 @@ public final class Actions {
     String topic = text(wish, "topic");
     boolean preview = wish.path("preview").asBoolean(true);
     List<Integer> partitions = new ArrayList<>();
-    wish.path("partitions").forEach(each -> partitions.add(each.asInt()));
+    wish.path("partitions").forEach(each -> partitions.add(Ints.saturatedCast(whole(each, 0))));
     StartPosition to = position(wish.path("to"));
     String topicId = sameTopic(wish, topic);
     List<GroupReset> moved = admin().resetGroup(group, topic, partitions, to, preview);
@@ -179,7 +179,7 @@ public final class Actions {
 
   private Object pauseGroup(JsonNode wish) {
     String group = text(wish, "group");
-    boolean paused = wish.path("paused").asBoolean();
+    boolean paused = wish.path("paused").asBoolean(false);
     if (paused) {
       admin().workGroups().pause(group);
     } else {
@@ -224,7 +224,7 @@ public final class Actions {
   /** Retries or skips one failing event. Without an event, a retry is for all parked ones. */
   private Object resolve(JsonNode wish, boolean skip) {
     String group = text(wish, "group");
-    boolean all = !skip && wish.path("allParked").asBoolean();
+    boolean all = !skip && wish.path("allParked").asBoolean(false);
     JobSelection events =
         all ? JobSelection.newBuilder().setAllParked(true).build() : oneEvent(wish);
     if (skip) {
@@ -245,7 +245,7 @@ public final class Actions {
     int partition = integer(wish, "partition", 0, PARTITIONS_MAX);
     var one = JobSelection.newBuilder().setTopic(text(wish, "topic"));
     one.addEventsBuilder().setPartition(partition).setOffset(number(wish, "offset"));
-    return one.setEndLeases(wish.path("endLease").asBoolean())
+    return one.setEndLeases(wish.path("endLease").asBoolean(false))
         .setTopicId(number(wish, "topicId"))
         .build();
   }
@@ -262,9 +262,9 @@ public final class Actions {
     String topic = text(wish, "topic");
     Event event = Event.of(bytes(wish.path("key")), bytes(wish.path("value")));
     for (JsonNode header : wish.path("headers")) {
-      event = event.withHeader(text(header, "key"), header.path("value").asText());
+      event = event.withHeader(text(header, "key"), word(header.path("value")));
     }
-    int partition = wish.path("partition").asInt(-1);
+    int partition = Ints.saturatedCast(whole(wish.path("partition"), -1));
     try (Producer producer = client.get().producer()) {
       var position =
           partition < 0
@@ -287,7 +287,7 @@ public final class Actions {
   /** Returns the topic's id. Refuses if the dialog, which may be hours old, names another id. */
   private String sameTopic(JsonNode wish, String name) {
     String id = String.valueOf(admin().describeTopic(name).topicId());
-    if (wish.hasNonNull("topicId") && !wish.path("topicId").asText().equals(id)) {
+    if (wish.hasNonNull("topicId") && !word(wish.path("topicId")).equals(id)) {
       throw Rejection.badRequest(
           "nothing was changed: topic "
               + name
@@ -304,7 +304,7 @@ public final class Actions {
   }
 
   private static String text(JsonNode wish, String field) {
-    String text = wish.path(field).asText("");
+    String text = wish.path(field).asString("");
     if (text.isEmpty()) {
       throw Rejection.badRequest(field + " is needed");
     }
@@ -320,17 +320,26 @@ public final class Actions {
     return number;
   }
 
+  /** Drops a fraction. A number beyond the range of a long becomes the nearest long. */
+  private static long whole(JsonNode value, long absent) {
+    return value.asLong((long) value.asDouble((double) absent));
+  }
+
+  private static String word(JsonNode value) {
+    return value.asString(value.isNull() ? "null" : "");
+  }
+
   private static byte @Nullable [] bytes(JsonNode text) {
-    return text.isTextual() ? text.textValue().getBytes(StandardCharsets.UTF_8) : null;
+    return text.isString() ? text.stringValue().getBytes(StandardCharsets.UTF_8) : null;
   }
 
   private static StartPosition position(JsonNode to) {
-    return switch (to.path("from").asText("")) {
+    return switch (to.path("from").asString("")) {
       case "earliest" -> StartPosition.earliest();
       case "latest" -> StartPosition.latest();
-      case "offset" -> StartPosition.offset(Math.max(0, to.path("offset").asLong()));
+      case "offset" -> StartPosition.offset(Math.max(0, whole(to.path("offset"), 0)));
       case "time" ->
-          StartPosition.time(Instant.ofEpochMilli(Math.max(0, to.path("timeMs").asLong())));
+          StartPosition.time(Instant.ofEpochMilli(Math.max(0, whole(to.path("timeMs"), 0))));
       default -> throw Rejection.badRequest("to must be earliest, latest, offset or time");
     };
   }
@@ -354,17 +363,17 @@ public final class Actions {
 
   private static Object value(TopicSettings.Name name, JsonNode value) {
     if (name.type() == Duration.class) {
-      return Duration.ofMillis(value.asLong());
+      return Duration.ofMillis(whole(value, 0));
     } else if (name.type() == Long.class) {
-      return value.asLong();
+      return whole(value, 0);
     } else if (name.type() == Integer.class) {
-      return Ints.saturatedCast(value.asLong());
+      return Ints.saturatedCast(whole(value, 0));
     } else if (name.type() == Cleanup.class) {
-      return cleanup(value.asText());
-    } else if (!value.asText().matches("true|false")) {
+      return cleanup(word(value));
+    } else if (!word(value).matches("true|false")) {
       throw Rejection.badRequest(name.key() + " must be true or false");
     }
-    return Boolean.valueOf(value.asText());
+    return Boolean.valueOf(word(value));
   }
 
   private static Cleanup cleanup(String word) {

@@ -1,7 +1,5 @@
 package io.flotilla.console.web;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
@@ -10,6 +8,8 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Protects against DNS rebinding (by {@code Host}) and cross-site request forgery (by {@code
@@ -94,13 +94,13 @@ public final class OriginCheck {
     return object(body);
   }
 
-  private static JsonNode object(byte[] body) throws IOException {
+  private static JsonNode object(byte[] body) {
     try {
       JsonNode json = Responses.JSON.readTree(body);
       if (json.isObject()) {
         return json;
       }
-    } catch (JsonProcessingException e) {
+    } catch (JacksonException e) {
       throw Rejection.badRequest("an action must be a JSON object: " + e.getOriginalMessage());
     }
     throw Rejection.badRequest("an action must be a JSON object");

@@ -1,9 +1,5 @@
 package io.flotilla.console.web;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.io.ByteStreams;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
@@ -14,6 +10,10 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Sends complete HTTP responses, all with the security headers. Stateless. */
 public final class Responses {
@@ -21,12 +21,14 @@ public final class Responses {
   /** Far more than any action has. Two bytes of JSON can become objects of a hundred bytes. */
   private static final int TOKENS_MAX = 10_000;
 
-  public static final ObjectMapper JSON =
-      new ObjectMapper(
-          JsonFactory.builder()
-              .streamReadConstraints(
-                  StreamReadConstraints.builder().maxTokenCount(TOKENS_MAX).build())
-              .build());
+  static final JsonMapper JSON =
+      JsonMapper.builder(
+              JsonFactory.builder()
+                  .streamReadConstraints(
+                      StreamReadConstraints.builder().maxTokenCount(TOKENS_MAX).build())
+                  .build())
+          .disable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+          .build();
 
   private static final int GZIP_FROM_BYTES = 1_400;
   private static final int UNREAD_BYTES_MAX = 64 << 20;
@@ -49,11 +51,7 @@ public final class Responses {
 
   /** Encodes a value as JSON. Record components become field names. */
   public static byte[] json(Object value) {
-    try {
-      return JSON.writeValueAsBytes(value);
-    } catch (JsonProcessingException e) {
-      throw new IllegalStateException("cannot be written as JSON: " + value.getClass(), e);
-    }
+    return JSON.writeValueAsBytes(value);
   }
 
   public static void send(HttpExchange exchange, Object value) throws IOException {

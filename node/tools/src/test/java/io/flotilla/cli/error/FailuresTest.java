@@ -2,8 +2,6 @@ package io.flotilla.cli.error;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.cli.error.Failures.Asked;
 import io.flotilla.cli.output.Format;
 import io.flotilla.client.FlotillaClientException;
@@ -22,6 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Every error states what was requested, where and why it failed, and what to do. */
 final class FailuresTest {
@@ -46,11 +46,10 @@ final class FailuresTest {
     assertThat(lines.get(2)).startsWith("  because ").hasSizeGreaterThan(20);
     assertThat(lines.get(3)).startsWith("  do      ").hasSizeGreaterThan(20);
 
-    JsonNode json = new ObjectMapper().readTree(String.join("\n", report.lines(JSON)));
-    assertThat(json.fieldNames())
-        .toIterable()
+    JsonNode json = JsonMapper.shared().readTree(String.join("\n", report.lines(JSON)));
+    assertThat(json.propertyNames())
         .containsExactly("reason", "code", "message", "where", "because", "hint", "docs");
-    assertThat(json.get("reason").asText()).isEqualTo(ErrorCatalogue.nameOf(reason));
+    assertThat(json.get("reason").asString()).isEqualTo(ErrorCatalogue.nameOf(reason));
     assertThat(json.get("code").asInt()).isEqualTo(ExitCode.of(reason).number());
   }
 

@@ -2,8 +2,6 @@ package io.flotilla.cli.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.reflect.TypeToken;
 import io.flotilla.proto.v1.Restore;
 import io.flotilla.proto.v1.RestoreState;
@@ -12,6 +10,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 final class JsonTest {
 
@@ -43,26 +43,26 @@ final class JsonTest {
 
   @Test
   void prettyIsTheSameJson() throws Exception {
-    ObjectMapper mapper = new ObjectMapper();
+    JsonMapper mapper = JsonMapper.shared();
     assertThat(Json.pretty(SAMPLE).lines()).hasSizeGreaterThan(5);
     assertThat(mapper.readTree(Json.pretty(SAMPLE))).isEqualTo(mapper.readTree(Json.line(SAMPLE)));
   }
 
   @Test
   void theSchemaHasExactlyTheFieldsOfTheJson() throws Exception {
-    ObjectMapper mapper = new ObjectMapper();
+    JsonMapper mapper = JsonMapper.shared();
     JsonNode schema =
         mapper.readTree(Json.line(Schema.of(new TypeToken<List<Outer>>() {}.getType())));
-    assertThat(schema.get("type").asText()).isEqualTo("array");
+    assertThat(schema.get("type").asString()).isEqualTo("array");
     JsonNode record = schema.get("items");
     List<String> fields = List.of("name", "log_start", "created", "inner", "facts");
-    assertThat(record.get("properties").fieldNames()).toIterable().isEqualTo(fields);
+    assertThat(record.get("properties").propertyNames()).containsExactlyElementsOf(fields);
     assertThat(record.get("required").toString()).isEqualTo(mapper.writeValueAsString(fields));
     assertThat(record.get("properties").get("name").get("type").toString())
         .isEqualTo("[\"string\",\"null\"]");
-    assertThat(record.get("properties").get("created").get("format").asText())
+    assertThat(record.get("properties").get("created").get("format").asString())
         .isEqualTo("date-time");
-    assertThat(record.at("/properties/inner/items/properties/up_to_date/type").asText())
+    assertThat(record.at("/properties/inner/items/properties/up_to_date/type").asString())
         .isEqualTo("boolean");
   }
 

@@ -86,6 +86,7 @@ final class NdjsonFormatTest {
         "\"hello\"                               | not a JSON object",
         "[1]                                     | not a JSON object",
         "{\"value\":1                            | not valid JSON",
+        "{\"value\":[1                           | close marker for Array (column 12)",
         "{\"value\":1}}                          | not valid JSON",
         "{\"value\":1} {\"value\":2}             | more after the JSON object",
         "{\"value\":1,\"value\":2}               | \"value\" more than once",
@@ -121,6 +122,17 @@ final class NdjsonFormatTest {
     assertThatThrownBy(() -> format.parse(broken)).isInstanceOf(BadLineException.class);
     String deep = "{\"value\":" + "[".repeat(5_000) + "]".repeat(5_000) + "}";
     assertThatThrownBy(() -> parse(deep)).isInstanceOf(BadLineException.class);
+  }
+
+  @Test
+  void aLineMayBeAThousandLevelsDeep() throws Exception {
+    String deep = "[".repeat(999) + "]".repeat(999);
+    assertThat(text(parse("{\"value\":" + deep + "}").value())).isEqualTo(deep);
+  }
+
+  @Test
+  void anEmojiInsideJsonIsStoredEscaped() throws Exception {
+    assertThat(text(parse("{\"value\":[\"😀\"]}").value())).isEqualTo("[\"\\uD83D\\uDE00\"]");
   }
 
   private Event parse(String line) throws BadLineException {

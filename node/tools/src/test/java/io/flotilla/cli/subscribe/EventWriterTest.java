@@ -3,8 +3,6 @@ package io.flotilla.cli.subscribe;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.output.Format;
 import io.flotilla.cli.output.Printer;
@@ -20,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 final class EventWriterTest {
 
@@ -48,10 +48,11 @@ final class EventWriterTest {
     assertThat(value("{\"a\":[1,2.50]}").toString()).contains("{").isNotEqualTo("text");
     assertThat(value("{\"a\":1}").isObject()).isTrue();
     assertThat(value("[1]").isArray()).isTrue();
-    assertThat(value("{ \"a\": 1 }").asText()).isEqualTo("{ \"a\": 1 }");
-    assertThat(value("5").isTextual()).isTrue();
-    assertThat(value("{not json").isTextual()).isTrue();
-    assertThat(value("{}{}").isTextual()).isTrue();
+    assertThat(value("[\"\\uD83D\\uDE00\"]").isArray()).isTrue();
+    assertThat(value("{ \"a\": 1 }").asString()).isEqualTo("{ \"a\": 1 }");
+    assertThat(value("5").isString()).isTrue();
+    assertThat(value("{not json").isString()).isTrue();
+    assertThat(value("{}{}").isString()).isTrue();
   }
 
   @Test
@@ -79,7 +80,7 @@ final class EventWriterTest {
 
   @Test
   void jsonIsOneArrayAlsoWhenEmpty() throws Exception {
-    ObjectMapper mapper = new ObjectMapper();
+    JsonMapper mapper = JsonMapper.shared();
     assertThat(mapper.readTree(write("json"))).isEmpty();
     assertThat(mapper.readTree(write("json", event("k", "a"), event("k", "b")))).hasSize(2);
   }
@@ -119,7 +120,7 @@ final class EventWriterTest {
   }
 
   private static JsonNode value(String stored) throws Exception {
-    return new ObjectMapper().readTree(EventJson.line(event("k", stored))).get("value");
+    return JsonMapper.shared().readTree(EventJson.line(event("k", stored))).get("value");
   }
 
   private static String write(String format, ReceivedEvent... events) {

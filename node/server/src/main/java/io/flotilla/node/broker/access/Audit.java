@@ -1,8 +1,5 @@
 package io.flotilla.node.broker.access;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.json.JsonWriteFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.broker.request.RequestContext;
@@ -20,6 +17,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Writes the audit log: rejected calls, changes and console logins, each with its user. Writes one
@@ -161,14 +160,13 @@ public final class Audit {
   private static void count(
       String user, String address, Source source, List<Map<String, Object>> counts) {
     source.repeats.put(line("suppressed", user, address, ""), source.suppressed);
-    source.repeats.forEach(
-        (line, count) -> {
-          if (count > 0) {
-            Map<String, Object> counted = new LinkedHashMap<>(line);
-            counted.put("repeated", count);
-            counts.add(counted);
-          }
-        });
+    source.repeats.forEach((line, count) -> {
+      if (count > 0) {
+        Map<String, Object> counted = new LinkedHashMap<>(line);
+        counted.put("repeated", count);
+        counts.add(counted);
+      }
+    });
   }
 
   /**
@@ -261,10 +259,6 @@ public final class Audit {
   }
 
   private void log(Map<String, Object> line) {
-    try {
-      LOG.info("{}", UserTokens.hidden(json.writeValueAsString(line)));
-    } catch (JsonProcessingException e) {
-      throw new IllegalStateException("cannot write the audit record as JSON", e);
-    }
+    LOG.info("{}", UserTokens.hidden(json.writeValueAsString(line)));
   }
 }

@@ -2,16 +2,16 @@ package io.flotilla.node.kafka.migrate;
 
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.StreamReadFeature;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.SerializationFeature;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * A Kafka cluster as its admin calls describe it. It is saved as JSON, which the operator may edit.
@@ -41,16 +41,18 @@ public record KafkaDescription(
   public static final String DEFAULT = "<default>";
 
   /** A slip in an edit, such as a missing field or a topic given twice, must not go unnoticed. */
-  private static final ObjectMapper JSON =
+  private static final JsonMapper JSON =
       JsonMapper.builder(
               // Clients choose names. With equal hash codes, they would overflow a table of names.
-              JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build())
+              JsonFactory.builder()
+                  .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
+                  .build())
           .enable(SerializationFeature.INDENT_OUTPUT)
           .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
           .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+          .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
-          .defaultSetterInfo(JsonSetter.Value.construct(Nulls.FAIL, Nulls.FAIL))
+          .changeDefaultNullHandling(any -> JsonSetter.Value.construct(Nulls.FAIL, Nulls.FAIL))
           .build();
 
   /** The settings are the required ones, and those that the topic or a broker sets. */
@@ -74,7 +76,7 @@ public record KafkaDescription(
   /** The keys of the entity are user, client-id and ip. */
   public record Quota(Map<String, String> entity, String key, double value) {}
 
-  public String toJson() throws JsonProcessingException {
+  public String toJson() {
     return JSON.writeValueAsString(this) + "\n";
   }
 
@@ -86,10 +88,19 @@ public record KafkaDescription(
         throw new IllegalStateException("it describes nothing");
       }
       return read;
-    } catch (JsonProcessingException e) {
-      String line = e.getLocation() == null ? "" : "line " + e.getLocation().getLineNr() + ": ";
-      throw new IllegalStateException(
-          line + e.getOriginalMessage().replaceFirst("(?s)( \\((class|index) |; `).*", ""), e);
+    } catch (JacksonException e) {
+      String why = e.getOriginalMessage().replaceFirst("(?s)( \\((class|index|start) |; `).*", "");
+      throw new IllegalStateException(place(e) + why, e);
     }
+  }
+
+  /** An unknown field has no line, only a path. */
+  private static String place(JacksonException e) {
+    if (e.getLocation() != null && e.getLocation().getLineNr() > 0) {
+      return "line " + e.getLocation().getLineNr() + ": ";
+    }
+    return e.getPath().stream()
+        .map(at -> (at.getIndex() < 0 ? at.getPropertyName() : at.getIndex()) + ": ")
+        .collect(Collectors.joining());
   }
 }

@@ -1,12 +1,11 @@
 // Browser helpers that detect page faults: errors, calls to other hosts, pages wider than the window.
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { chromium } from 'playwright-core';
 
 export const consoles = process.env.CONSOLES.split(',');
 const pictures = process.env.PICTURES;
-const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+const axe = readFileSync(new URL(import.meta.resolve('axe-core/axe.min.js')), 'utf8');
 const FLAGS = [
   '--no-sandbox',
   '--disable-gpu',

@@ -196,10 +196,9 @@ class OtherLanguagesTest {
     try (Worker worker = new Worker(project, secured.server(), "any")) {
       await()
           .atMost(SOON)
-          .untilAsserted(
-              () ->
-                  assertThat(worker.log())
-                      .containsSubsequence("cannot consume", "token", "cannot consume"));
+          .untilAsserted(() ->
+              assertThat(worker.log())
+                  .containsSubsequence("cannot consume", "token", "cannot consume"));
       worker.terminate();
       assertThat(worker.awaitEnd()).as(worker.log()).isZero();
     }
@@ -261,7 +260,7 @@ class OtherLanguagesTest {
 
     project.shell(
         "${PACKAGE%/*}/node_modules/.bin/tsc --noEmit --strict --checkJs --skipLibCheck"
-            + " --module node16 --target es2022 *.mjs mistake.mts");
+            + " --module nodenext --types node *.mjs mistake.mts");
   }
 
   @Test
@@ -318,11 +317,10 @@ class OtherLanguagesTest {
             new Worker(project, "transform", cluster.server(round), "lower", "upper", "upper")) {
           await()
               .atMost(Timeouts.SOON)
-              .untilAsserted(
-                  () ->
-                      assertThat(values(client, "upper").size())
-                          .as(worker.log())
-                          .isGreaterThanOrEqualTo(enough));
+              .untilAsserted(() ->
+                  assertThat(values(client, "upper").size())
+                      .as(worker.log())
+                      .isGreaterThanOrEqualTo(enough));
         }
       }
       assertThat(values(client, "upper")).containsExactlyInAnyOrderElementsOf(expected);

@@ -19,7 +19,7 @@ public final class StaticFiles {
 
   /** The response instead of {@code index.html} when the build has no console. */
   public static final String LEFT_OUT =
-      "this node was built without its console (-Dconsole.skip, or without Node.js 18 and npm);"
+      "this node was built without its console (-Dconsole.skip, or without Node.js 26 and npm);"
           + " there are /live, /ready and /metrics\n";
 
   private static final Pattern NAME = Pattern.compile("(assets/)?[A-Za-z0-9_-]+\\.[a-z0-9]+");

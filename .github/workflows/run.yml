@@ -28,40 +28,43 @@ jobs:
         shell: bash
     steps:
       - name: Install what the actions need
-        run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl git procps xz-utils
-      - uses: actions/checkout@v5
+        run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl git maven procps xz-utils
+      - uses: actions/checkout@v7
         with:
           # The compatibility checks build the commit of the last release.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: "25"
           cache: maven
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
-          node-version: "22"
-      - uses: mamba-org/setup-micromamba@v2
+          node-version: "26"
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - name: Prepare the machine for .ci/run
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          mkdir -p /usr/lib/jvm
-          ln -s "$JAVA_HOME" /usr/lib/jvm/temurin-25
+          # Debian's Maven is too old for the build, but can fetch a newer one.
+          (cd /opt && mvn -B -q dependency:unpack -DoutputDirectory=. -Dartifact="org.apache.maven:apache-maven:$MAVEN:tar.gz:bin")
+          echo "/opt/apache-maven-$MAVEN/bin" >>"$GITHUB_PATH"
+        env:
+          MAVEN: 3.10.3
       - name: ${{ inputs.command }}
         run: bash -ec "$COMMAND"
         env:
           COMMAND: ${{ inputs.command }}
           REPOSITORY_URL: ${{ github.server_url }}/${{ github.repository }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: inputs.keep != ''
         with:
           name: result
           path: ${{ inputs.keep }}
           if-no-files-found: error
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: test-reports

@@ -1,9 +1,9 @@
 # The Flotilla image. docker/build.sh stages the files that are copied here and builds the image. To build manually:
 #   docker build -t flotilla/flotilla docker/target/stage
-# The base image needs Java 17 or newer at JAVA_HOME or in PATH, and bash.
+# The base image needs Java 25 or newer at JAVA_HOME or in PATH, and bash.
 ARG BASE_IMAGE=eclipse-temurin:25-jre
 
-# Class-data archives work only with the JVM that created them, so the image's JVM creates them.
+# Ahead-of-time caches work only with the JVM that created them, so the image's JVM creates them.
 FROM ${BASE_IMAGE} AS prepared
 COPY flotilla /opt/flotilla/
 RUN /opt/flotilla/flotilla prepare

@@ -46,7 +46,7 @@ main() {
     fail "cannot build the image" "no Docker daemon is reachable" "start Docker, or allow this user to use it"
   # The image gets the classes of javac, which the tests run. The flotilla script would use another compiler.
   echo "building Flotilla with Maven ..." >&2
-  mvn -q -B -Dmaven.test.skip '-P!strict' -pl node -am package >&2
+  mvn -q -B -Dmaven.test.skip -pl node -am package >&2
   ./flotilla version >/dev/null
   echo "removing other platforms' native libraries from the jars ..." >&2
   stage "$STAGE"
@@ -157,8 +157,8 @@ base_files() {
     fail "cannot make a base image" "debootstrap failed; its output is in $TARGET/debootstrap.log" \
       "fix that, or name another mirror in DEBIAN_MIRROR"
   rm -rf "$root"/var/cache/apt/* "$root"/var/lib/apt/lists/* "$root"/usr/share/{doc,man,locale}/*
-  "$java/bin/jlink" --output "$root/opt/java" --generate-cds-archive --strip-debug --no-header-files --no-man-pages --compress 2 \
-    --add-modules java.base,java.logging,java.management,java.naming,java.net.http,java.security.jgss,java.sql,java.xml,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.management.agent,jdk.unsupported,jdk.zipfs
+  "$java/bin/jlink" --output "$root/opt/java" --generate-cds-archive --strip-debug --no-header-files --no-man-pages --compress zip-6 \
+    --add-modules java.base,java.logging,java.management,java.naming,java.net.http,java.security.jgss,java.sql,java.xml,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.management.agent,jdk.unsupported,jdk.zipfs
   tar -C "$root" -cf "$BASE_FILES.new" .
   mv "$BASE_FILES.new" "$BASE_FILES"
   rm -rf "$root"

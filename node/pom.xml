@@ -174,7 +174,7 @@
       <id>archives</id>
       <activation>
         <property>
-          <name>!archives.skip</name>
+          <name>java.home</name>
         </property>
       </activation>
       <build>

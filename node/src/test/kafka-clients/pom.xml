@@ -9,7 +9,7 @@
   <packaging>pom</packaging>
 
   <properties>
-    <kafka.version>3.9.1</kafka.version>
+    <kafka.version>3.9.2</kafka.version>
   </properties>
 
   <dependencies>

@@ -8,6 +8,7 @@
   <version>1</version>
   <packaging>pom</packaging>
 
+  <!-- The newest Flink that has a Kafka connector. It and Kafka log through SLF4J 1.7. -->
   <dependencies>
     <dependency>
       <groupId>org.apache.flink</groupId>

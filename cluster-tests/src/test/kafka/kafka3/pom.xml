@@ -8,11 +8,12 @@
   <version>1</version>
   <packaging>pom</packaging>
 
+  <!-- The last Kafka that has only the old protocol for transactions. It logs through SLF4J 1.7. -->
   <dependencies>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-tools</artifactId>
-      <version>3.9.1</version>
+      <version>3.9.2</version>
       <!-- The copier needs only the client and argparse4j. -->
       <exclusions>
         <exclusion>
@@ -29,12 +30,12 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-streams</artifactId>
-      <version>3.9.1</version>
+      <version>3.9.2</version>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-streams</artifactId>
-      <version>3.9.1</version>
+      <version>3.9.2</version>
       <classifier>test</classifier>
     </dependency>
     <dependency>

@@ -8,11 +8,12 @@
   <version>1</version>
   <packaging>pom</packaging>
 
+  <!-- Kafka logs through SLF4J 1.7. -->
   <dependencies>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-streams</artifactId>
-      <version>4.3.1</version>
+      <version>4.4.0</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -108,7 +108,7 @@ class KafkaOtherClientsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"2.8.2", "3.9.1"})
+  @ValueSource(strings = {"2.8.2", "3.9.2"})
   @Tag("campaign")
   void java(String version) throws Exception {
     story(OtherClient.java(version));

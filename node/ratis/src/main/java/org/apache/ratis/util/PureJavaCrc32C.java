@@ -5,7 +5,7 @@ import java.util.zip.CRC32C;
 import java.util.zip.Checksum;
 
 /**
- * Replaces the Ratis 3.3.0 class of this name, which computes the same checksum (RFC 3720, appendix
+ * Replaces the Ratis 3.3 class of this name, which computes the same checksum (RFC 3720, appendix
  * B.4) with lookup tables in Java. This class uses the JDK's version, which uses a CPU instruction
  * and is many times faster. Every byte of every entry is checksummed when it is written to the log
  * and when it is read back. Confined to one thread.

@@ -72,7 +72,7 @@ final class LeadershipTransfer {
   }
 
   /**
-   * In Ratis 3.3.0, a transfer may fail immediately, for example if the target was just killed. The
+   * In Ratis 3.3, a transfer may fail immediately, for example if the target was just killed. The
    * leader then stays "stepping down" and rejects every write until a leader is elected.
    */
   private boolean isStuck(@Nullable Throwable fault) {

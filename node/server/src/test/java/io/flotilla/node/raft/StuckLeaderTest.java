@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A leadership transfer to a node that was just killed can fail immediately, depending on a race.
- * In Ratis 3.3.0 the leader then rejects every write and every membership change, but stays the
+ * In Ratis 3.3 the leader then rejects every write and every membership change, but stays the
  * leader. This made a partition permanently unavailable.
  */
 class StuckLeaderTest {

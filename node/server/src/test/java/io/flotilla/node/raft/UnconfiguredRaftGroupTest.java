@@ -87,7 +87,7 @@ class UnconfiguredRaftGroupTest {
     assertThat(nodes.count()).isEqualTo(2);
   }
 
-  /** Ratis 3.3.0 does not count the vote of a member whose log is empty. */
+  /** Ratis 3.3 does not count the vote of a member whose log is empty. */
   @Test
   void aFounderThatGotNoEntryBeforeTheLeaderDiedElectsTheNextOne() throws Exception {
     for (int id = 1; id <= 3; id++) {

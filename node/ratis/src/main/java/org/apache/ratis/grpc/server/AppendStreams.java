@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the pairs of streams (entries and heartbeats) from a leader to one follower, and cancels
- * all of them when the appender ends. Ratis 3.3.0 closes only the last pair, and only if it is
+ * all of them when the appender ends. Ratis 3.3 closes only the last pair, and only if it is
  * interrupted between two entries and the follower still responds. When one stream of a pair fails,
  * Ratis leaks the other. That happens while the follower does not have the group yet. Leaked
  * streams stay open as long as the connection, and keep the group in memory on both sides.

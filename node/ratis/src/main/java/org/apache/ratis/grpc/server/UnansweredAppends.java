@@ -11,7 +11,7 @@ import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * Knows whether entries are still on their way to a follower. Ratis 3.3.0 forgets them after a
+ * Knows whether entries are still on their way to a follower. Ratis 3.3 forgets them after a
  * timeout, and after any rejection. A heartbeat then overtakes them and is rejected, so they are
  * sent again. The repeats are rejected in turn.
  *

@@ -40,7 +40,7 @@ public final class JoiningReplica {
   }
 
   /**
-   * Lets a leader give up adding a member that has been silent for a time. Ratis 3.3.0 checks that
+   * Lets a leader give up adding a member that has been silent for a time. Ratis 3.3 checks that
    * only when the group is idle, or the member answers. A busy group would never change its members
    * again.
    */

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Resets the reconnect backoff of this node's connections to its peers. After a refused connection
  * gRPC retries a second later, then backs off to two minutes (gRPC's "Connection Backoff
- * Protocol"). Every call fails in the meantime. In Ratis 3.3.0 only a leader's appenders reset the
+ * Protocol"). Every call fails in the meantime. In Ratis 3.3 only a leader's appenders reset the
  * backoff. Without this class, a node that called a peer while it was down cannot reach it until
  * long after it restarts. Vote requests then fail, which can leave a group without a leader.
  * Requests for the commit index fail too, if that peer has become the leader. Stateless.

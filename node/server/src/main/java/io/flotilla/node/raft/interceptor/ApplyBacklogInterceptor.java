@@ -26,7 +26,7 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Backpressure for a follower that applies entries more slowly than it receives them. Ratis 3.3.0
+ * Backpressure for a follower that applies entries more slowly than it receives them. Ratis 3.3
  * keeps each entry on the heap until it is applied, without a limit. This class stops reading a
  * leader's stream while too many of its bytes wait to be applied. Heartbeats have their own stream,
  * and continue.

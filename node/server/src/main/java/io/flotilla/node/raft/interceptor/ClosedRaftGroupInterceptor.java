@@ -15,7 +15,7 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects calls from peers to groups that are being closed or opened. In Ratis 3.3.0, an append
+ * Rejects calls from peers to groups that are being closed or opened. In Ratis 3.3, an append
  * that reaches a starting group makes the start fail, and the parts already started are leaked. The
  * peer retries a rejected call. Also rejects entries for a replica that cannot apply them until it
  * is rebuilt. Thread-safe; runs on the transport's threads.

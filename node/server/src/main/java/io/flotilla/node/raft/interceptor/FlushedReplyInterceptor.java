@@ -14,7 +14,7 @@ import org.apache.ratis.util.ProtoUtils;
 
 /**
  * Lets a follower acknowledge only entries that its Raft log has flushed. After a broken
- * connection, the leader may resend entries that the follower is still writing. Ratis 3.3.0
+ * connection, the leader may resend entries that the follower is still writing. Ratis 3.3
  * acknowledges them as if they were on disk, and the leader would count them towards a majority.
  * This class changes such a reply to INCONSISTENCY, so the leader sends the unflushed entries
  * again. Thread-safe; runs on the thread that sends the reply.

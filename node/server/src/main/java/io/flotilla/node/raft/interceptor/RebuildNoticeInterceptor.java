@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A leader repeats its request to install a snapshot until the rebuild ends, and each request lists
- * the group's members. Ratis 3.3.0 then forgets the members, sets them again, and syncs a file. If
+ * the group's members. Ratis 3.3 then forgets the members, sets them again, and syncs a file. If
  * the election timeout passes in between, the replica finds that it is no member, and closes
  * itself. So this class removes the list if the replica has it already. Thread-safe.
  *

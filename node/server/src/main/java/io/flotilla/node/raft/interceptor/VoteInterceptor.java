@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides whether a replica votes during a membership change.
  *
- * <p>In Ratis 3.3.0 a new member rejects vote requests until it is in the configuration and has
+ * <p>In Ratis 3.3 a new member rejects vote requests until it is in the configuration and has
  * received an append from a leader. A joining or leaving member also rejects them after a restart.
  * If its vote is needed, no leader is ever elected. This class makes such a replica a follower when
  * a member requests its vote.

@@ -76,11 +76,11 @@ public final class FlotillaRpc implements RpcType {
   }
 
   /**
-   * A log appender with these changes from Ratis 3.3.0.
+   * A log appender with these changes from Ratis 3.3.
    *
    * <p>The first entry of a purged log is reported as unavailable, so a follower that needs it is
    * rebuilt. An entry is sent with the term of the previous entry, which is unknown in this case.
-   * Ratis 3.3.0 still treats the entry as available. A follower whose log ends just before it then
+   * Ratis 3.3 still treats the entry as available. A follower whose log ends just before it then
    * never catches up: the two exchange the same messages forever. That happens to a follower that
    * was killed during a leader change. Storing that term durably would also work, but the case is
    * rare.

@@ -33,7 +33,7 @@ public final class ServerLifecycle {
 
   /**
    * Opens the groups found on disk, and starts listening. Throws if it cannot listen on its port.
-   * Ratis 3.3.0 would exit the process instead, even when the node is embedded in tests.
+   * Ratis 3.3 would exit the process instead, even when the node is embedded in tests.
    */
   public static void start(RaftServer server, RaftConfig config) throws IOException {
     try {
@@ -51,7 +51,7 @@ public final class ServerLifecycle {
 
   /**
    * Closes a Raft server. Waits until all its groups are closed, but not for its connections. Ratis
-   * 3.3.0 has two connections to a peer, and waits three seconds for the streams of each, one after
+   * 3.3 has two connections to a peer, and waits three seconds for the streams of each, one after
    * the other. A busy peer may not respond, so closing could exceed the ten seconds that Docker
    * gives a node to stop.
    */

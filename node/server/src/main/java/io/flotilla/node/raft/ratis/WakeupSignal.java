@@ -6,7 +6,7 @@ import java.util.function.LongSupplier;
 import org.apache.ratis.util.AwaitForSignal;
 
 /**
- * Wakes one thread that waits for work, without lost wake-ups. Ratis 3.3.0 loses a signal that
+ * Wakes one thread that waits for work, without lost wake-ups. Ratis 3.3 loses a signal that
  * arrives after the thread has found no work but before it waits. An entry is then delayed until
  * the next heartbeat. Here the thread clears the pending signals and then checks for work again.
  * Thread-safe.

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Corrupts the Raft log on one of three replicas, and checks that the damage is found before the
- * log is opened. Each test describes the earlier behaviour: Ratis 3.3.0 started with a shorter log
+ * log is opened. Each test describes the earlier behaviour: Ratis 3.3 started with a shorter log
  * and voted with it, or the node did not start at all.
  */
 @Tag("campaign")

@@ -13,7 +13,7 @@ import org.apache.ratis.util.function.CheckedBiFunction;
 import org.apache.ratis.util.function.CheckedConsumer;
 
 /**
- * Replaces the Ratis 3.3.0 class of this name, which never syncs the folder after it creates a log
+ * Replaces the Ratis 3.3 class of this name, which never syncs the folder after it creates a log
  * file. After a power cut, a file with acknowledged entries could then be missing. This class syncs
  * the folder when the file is created, before an entry is written. That also covers the rename of
  * the previous file, which happens earlier in the same folder. Until the sync, the previous file

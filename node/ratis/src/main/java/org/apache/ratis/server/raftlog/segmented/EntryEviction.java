@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Evicts an entry from the cache of a Raft log once it is applied and sent to all followers. Ratis
- * 3.3.0 evicts only whole closed files. Entries then live long enough for the garbage collector to
+ * 3.3 evicts only whole closed files. Entries then live long enough for the garbage collector to
  * copy them, and idle groups keep theirs forever. {@link EntryLoader} reads an evicted entry if it
  * is needed again. Confined to the thread that applies the group's entries.
  */

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Makes the two threads of a Raft log end safely when Ratis 3.3.0 closes the log.
+ * Makes the two threads of a Raft log end safely when Ratis 3.3 closes the log.
  *
  * <p>The cache eviction thread is stopped first, to avoid a deadlock. Ratis joins that thread while
  * it holds the log's write lock, for which the thread may be waiting.

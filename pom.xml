@@ -554,6 +554,8 @@
         <artifactId>spotless-maven-plugin</artifactId>
         <version>${spotless.version}</version>
         <configuration>
+          <!-- Files that have not changed since 0.2.0 keep the layout of google-java-format 1. -->
+          <ratchetFrom>08fae28bcfb7897fc53d40221bc572b8b0e553b0</ratchetFrom>
           <java>
             <includes>
               <include>src/*/java/**/*.java</include>
@@ -771,6 +773,29 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <!-- Without Git's history, the formatter cannot tell which files have changed. -->
+    <profile>
+      <id>no-history</id>
+      <activation>
+        <file>
+          <missing>${maven.multiModuleProjectDirectory}/.git</missing>
+        </file>
+      </activation>
+      <properties>
+        <spotless.skip>true</spotless.skip>
+      </properties>
+    </profile>
+    <profile>
+      <id>shallow-history</id>
+      <activation>
+        <file>
+          <exists>${maven.multiModuleProjectDirectory}/.git/shallow</exists>
+        </file>
+      </activation>
+      <properties>
+        <spotless.skip>true</spotless.skip>
+      </properties>
     </profile>
   </profiles>
 </project>

@@ -123,7 +123,7 @@ public final class Replica {
               ? read
               : read.whenCompleteAsync((reply, fault) -> {}, ForkJoinPool.commonPool()))
           .thenApply(reply -> null);
-    } catch (RuntimeException e) { // Ratis 3.3.0 has no connection yet to a new leader.
+    } catch (RuntimeException e) { // Ratis 3.3 has no connection yet to a new leader.
       return CompletableFuture.failedFuture(e);
     }
   }

@@ -111,11 +111,10 @@ public final class TrainingRun {
     List<FutureTask<FlotillaNode>> starts = new ArrayList<>();
     for (FlotillaNode node : nodes) {
       FutureTask<FlotillaNode> start =
-          new FutureTask<>(
-              () -> {
-                node.start();
-                return node;
-              });
+          new FutureTask<>(() -> {
+            node.start();
+            return node;
+          });
       starts.add(start);
       new Thread(start, "flotilla-start").start();
     }

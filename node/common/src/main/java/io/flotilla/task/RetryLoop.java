@@ -52,20 +52,19 @@ public record RetryLoop<E extends Throwable>(
       future = CompletableFuture.failedFuture(e);
     }
     var unused =
-        future.whenComplete(
-            (response, thrown) -> {
-              if (thrown == null) {
-                result.complete(response);
-                return;
-              }
-              E error = errorOf.apply(thrown);
-              long pauseMs = pause.afterMs(number);
-              if (again.test(error, pauseMs)) {
-                after(pauseMs, () -> attempt(attempt, number + 1, result));
-              } else {
-                result.completeExceptionally(error);
-              }
-            });
+        future.whenComplete((response, thrown) -> {
+          if (thrown == null) {
+            result.complete(response);
+            return;
+          }
+          E error = errorOf.apply(thrown);
+          long pauseMs = pause.afterMs(number);
+          if (again.test(error, pauseMs)) {
+            after(pauseMs, () -> attempt(attempt, number + 1, result));
+          } else {
+            result.completeExceptionally(error);
+          }
+        });
   }
 
   private void after(long pauseMs, Runnable task) {

@@ -45,7 +45,8 @@ public final class KafkaBatchFuzzer {
       out.write(plain);
     }
     byte[] snappy = new byte[1024];
-    int size = new SnappyJavaCompressor().compress(plain, 0, plain.length, snappy, 0, snappy.length);
+    int size =
+        new SnappyJavaCompressor().compress(plain, 0, plain.length, snappy, 0, snappy.length);
     ByteString lz4 = PayloadCompression.compress(Compression.COMPRESSION_LZ4, plain, plain.length);
     List<byte[]> seeds = new ArrayList<>();
     for (byte[] records :

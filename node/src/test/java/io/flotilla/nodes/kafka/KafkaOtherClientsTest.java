@@ -150,10 +150,9 @@ class KafkaOtherClientsTest {
     try (RawClient raw = new RawClient(cluster.singlePort(1))) {
       assertThat(Records.batches(Records.read(raw, Records.fetch(topic, 0).setMaxWaitMs(10_000))))
           .isNotEmpty()
-          .allSatisfy(
-              batch ->
-                  assertThat(new String(batch.iterator().next().headers()[0].value(), UTF_8))
-                      .isEqualTo(batch.compressionType().name));
+          .allSatisfy(batch ->
+              assertThat(new String(batch.iterator().next().headers()[0].value(), UTF_8))
+                  .isEqualTo(batch.compressionType().name));
     }
   }
 
@@ -195,11 +194,10 @@ class KafkaOtherClientsTest {
     }
     await()
         .atMost(Duration.ofMinutes(1))
-        .untilAsserted(
-            () ->
-                assertThat(events(topic))
-                    .map(line -> line.substring(2, 5))
-                    .containsExactly("1 b", "3 d", "4 a", "6 c"));
+        .untilAsserted(() ->
+            assertThat(events(topic))
+                .map(line -> line.substring(2, 5))
+                .containsExactly("1 b", "3 d", "4 a", "6 c"));
 
     try (Program reader =
         new Program(folder, open(), client.command() + " read " + topic + " 5 0")) {
@@ -303,16 +301,15 @@ class KafkaOtherClientsTest {
     List<String> lines = new ArrayList<>();
     var all = SubscribeOptions.builder().topic(topic).from(StartPosition.earliest()).untilEnd(true);
     try (Subscriber subscriber = grpc.subscribe(all.build())) {
-      subscriber.forEach(
-          (ReceivedEvent one) ->
-              lines.add(
-                  "%d %d %s %s codec=%s"
-                      .formatted(
-                          one.partition(),
-                          one.offset(),
-                          one.keyText(),
-                          one.valueText(),
-                          one.headerText("codec"))));
+      subscriber.forEach((ReceivedEvent one) ->
+          lines.add(
+              "%d %d %s %s codec=%s"
+                  .formatted(
+                      one.partition(),
+                      one.offset(),
+                      one.keyText(),
+                      one.valueText(),
+                      one.headerText("codec"))));
     }
     return lines;
   }

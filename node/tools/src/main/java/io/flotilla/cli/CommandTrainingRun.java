@@ -29,10 +29,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The training run for the command line's ahead-of-time cache, which shortens JVM
- * startup. The start script runs it once for each build. It prints nothing, changes nothing, and
- * needs no cluster. It calls a closed port, and then a small built-in server that has one topic.
- * That loads the classes for connecting and for reading a response.
+ * The training run for the command line's ahead-of-time cache, which shortens JVM startup. The
+ * start script runs it once for each build. It prints nothing, changes nothing, and needs no
+ * cluster. It calls a closed port, and then a small built-in server that has one topic. That loads
+ * the classes for connecting and for reading a response.
  */
 final class CommandTrainingRun {
 

@@ -59,15 +59,14 @@ public final class Wire {
         topic.getReplicationFactor(),
         Instant.ofEpochMilli(topic.getCreatedUnixMs()),
         topic.getPartitionsList().stream()
-            .map(
-                p ->
-                    new PartitionDescription(
-                        p.getNumber(),
-                        p.getRaftGroup(),
-                        p.getReplicasList(),
-                        CallErrors.leader(p.getLeader()),
-                        p.hasStoredBytes() ? p.getStoredBytes() : null,
-                        p.getEvictedBytes()))
+            .map(p ->
+                new PartitionDescription(
+                    p.getNumber(),
+                    p.getRaftGroup(),
+                    p.getReplicasList(),
+                    CallErrors.leader(p.getLeader()),
+                    p.hasStoredBytes() ? p.getStoredBytes() : null,
+                    p.getEvictedBytes()))
             .toList(),
         TopicWire.settings(topic.getSettings()),
         TopicWire.settings(topic.getOwnSettings()),
@@ -199,9 +198,8 @@ public final class Wire {
         node.getDraining(),
         node.getObserver(),
         node.getKafkaAddressesList().stream()
-            .map(
-                at ->
-                    new NodeDescription.KafkaAddress(at.getListener(), at.getHost(), at.getPort()))
+            .map(at ->
+                new NodeDescription.KafkaAddress(at.getListener(), at.getHost(), at.getPort()))
             .toList(),
         node.getKafkaAwaitsUpgrade(),
         node.getDegradedReason(),

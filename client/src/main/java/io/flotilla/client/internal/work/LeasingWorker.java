@@ -108,20 +108,19 @@ public final class LeasingWorker implements Worker {
       throw new IllegalArgumentException("keep must be at most 7 days, found " + keep);
     }
     Arguments.notNull("function", function);
-    serve(
-        lease -> {
-          AtomicRequest outputs = new AtomicRequest(cluster.calls(), timeout, outputId(lease));
-          function.apply(lease.event, outputs);
-          try {
-            if (!outputs.seal().isEmpty()) {
-              outputs.keep(keep).commit();
-            }
-          } catch (FlotillaClientException e) {
-            if (e.reason() != ErrorReason.ERROR_REASON_TRANSACTION_ID_USED) {
-              throw e;
-            } // Otherwise an earlier delivery has published its outputs.
-          }
-        });
+    serve(lease -> {
+      AtomicRequest outputs = new AtomicRequest(cluster.calls(), timeout, outputId(lease));
+      function.apply(lease.event, outputs);
+      try {
+        if (!outputs.seal().isEmpty()) {
+          outputs.keep(keep).commit();
+        }
+      } catch (FlotillaClientException e) {
+        if (e.reason() != ErrorReason.ERROR_REASON_TRANSACTION_ID_USED) {
+          throw e;
+        } // Otherwise an earlier delivery has published its outputs.
+      }
+    });
   }
 
   /** The history tells apart events that got the same offset. A name may be too long for an id. */

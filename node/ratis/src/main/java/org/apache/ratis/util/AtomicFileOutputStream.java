@@ -12,8 +12,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Replaces the Ratis 3.3 class of this name, which saves a replica's term and vote by a rename
- * that it never syncs. After a power cut the previous vote could return, and the replica could vote
+ * Replaces the Ratis 3.3 class of this name, which saves a replica's term and vote by a rename that
+ * it never syncs. After a power cut the previous vote could return, and the replica could vote
  * twice in one term. This class syncs the folder before {@link #close} returns, and so before the
  * vote is sent.
  *

@@ -71,14 +71,12 @@ final class BackupThreads implements AutoCloseable {
 
   private Executor pool(ThreadFactory threads, int runningMax, int waitingMax) {
     ThreadPoolExecutor pool = TaskThread.pool(threads, runningMax, waitingMax);
-    pool.setRejectedExecutionHandler(
-        (task, full) -> {
-          throw full.isShutdown()
-              ? new FlotillaException(
-                  ErrorReason.ERROR_REASON_SHUTTING_DOWN, "the node is stopping")
-              : FlotillaException.throttled(
-                  "too many tasks wait for the bucket", Duration.ofSeconds(1));
-        });
+    pool.setRejectedExecutionHandler((task, full) -> {
+      throw full.isShutdown()
+          ? new FlotillaException(ErrorReason.ERROR_REASON_SHUTTING_DOWN, "the node is stopping")
+          : FlotillaException.throttled(
+              "too many tasks wait for the bucket", Duration.ofSeconds(1));
+    });
     all.add(pool);
     return pool;
   }

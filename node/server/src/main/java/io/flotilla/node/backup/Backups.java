@@ -165,20 +165,19 @@ public final class Backups implements AutoCloseable {
       startAfterNanos = node.time().nanos() + START_RETRY.toNanos();
       starting =
           start("", 0, 0)
-              .whenComplete(
-                  (warnings, fault) -> {
-                    String why =
-                        fault == null
-                            ? ""
-                            : "backup.url is set, but the backup cannot start: "
-                                + BackupPeers.rejection(fault).getMessage();
-                    if (fault == null) {
-                      LOG.info("backup started url={} warnings={}", config.url(), warnings);
-                    } else if (!why.equals(startProblem)) {
-                      LOG.warn("{}", why);
-                    }
-                    startProblem = why;
-                  });
+              .whenComplete((warnings, fault) -> {
+                String why =
+                    fault == null
+                        ? ""
+                        : "backup.url is set, but the backup cannot start: "
+                            + BackupPeers.rejection(fault).getMessage();
+                if (fault == null) {
+                  LOG.info("backup started url={} warnings={}", config.url(), warnings);
+                } else if (!why.equals(startProblem)) {
+                  LOG.warn("{}", why);
+                }
+                startProblem = why;
+              });
     }
   }
 
@@ -318,14 +317,13 @@ public final class Backups implements AutoCloseable {
         .lease()
         .reach(task.getRevision())
         .thenComposeAsync(reached -> dispatch(task), ForkJoinPool.commonPool())
-        .exceptionally(
-            fault -> {
-              FlotillaException why = BackupPeers.rejection(fault);
-              return RunBackupTaskResponse.newBuilder()
-                  .setError(why.reason())
-                  .setMessage(String.valueOf(why.getMessage()))
-                  .build();
-            });
+        .exceptionally(fault -> {
+          FlotillaException why = BackupPeers.rejection(fault);
+          return RunBackupTaskResponse.newBuilder()
+              .setError(why.reason())
+              .setMessage(String.valueOf(why.getMessage()))
+              .build();
+        });
   }
 
   private CompletableFuture<RunBackupTaskResponse> dispatch(RunBackupTaskRequest task) {

@@ -53,13 +53,11 @@ final class TopicClosings {
             .build();
     return commit(AlterBackup.newBuilder().setClose(closed))
         .thenCompose(shown -> now.apply(ids, max))
-        .exceptionallyCompose(
-            fault ->
-                commit(AlterBackup.newBuilder().setReopen(closed))
-                    .handle(
-                        (opened, again) -> { // If that has failed too, the closing expires.
-                          throw BackupPeers.rejection(fault);
-                        }));
+        .exceptionallyCompose(fault ->
+            commit(AlterBackup.newBuilder().setReopen(closed))
+                .handle((opened, again) -> { // If that has failed too, the closing expires.
+                  throw BackupPeers.rejection(fault);
+                }));
   }
 
   /**
@@ -78,16 +76,14 @@ final class TopicClosings {
     long nowMs = node.time().unixMs();
     long aheadMs = 5 * DELETING_MAX.toMillis(); // More than that comes from a wrong clock.
     closed.stream()
-        .filter(
-            some ->
-                inherited.contains(some)
-                    || some.getUntilUnixMs() < nowMs
-                    || some.getUntilUnixMs() > nowMs + aheadMs)
+        .filter(some ->
+            inherited.contains(some)
+                || some.getUntilUnixMs() < nowMs
+                || some.getUntilUnixMs() > nowMs + aheadMs)
         .findFirst()
-        .ifPresent(
-            some -> {
-              var unused = commit(AlterBackup.newBuilder().setReopen(some));
-            });
+        .ifPresent(some -> {
+          var unused = commit(AlterBackup.newBuilder().setReopen(some));
+        });
     return true;
   }
 

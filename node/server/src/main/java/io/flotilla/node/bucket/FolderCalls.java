@@ -81,15 +81,14 @@ final class FolderCalls implements AutoCloseable {
       throw new IOException(hangs);
     }
     try {
-      return threads.submit(
-          () -> {
-            running.add(root);
-            try {
-              return call.call();
-            } finally {
-              running.remove(root);
-            }
-          });
+      return threads.submit(() -> {
+        running.add(root);
+        try {
+          return call.call();
+        } finally {
+          running.remove(root);
+        }
+      });
     } catch (RejectedExecutionException e) {
       throw new IOException(threads.isShutdown() ? "the node is stopping" : hangs, e);
     }

@@ -99,11 +99,10 @@ final class S3Connection implements AutoCloseable {
                     .connectionTimeout(CONNECT_TIMEOUT)
                     // Leaves time to try again on another connection.
                     .socketTimeout(config.timeout().dividedBy(2)))
-            .overrideConfiguration(
-                calls ->
-                    calls
-                        .apiCallTimeout(config.timeout())
-                        .retryStrategy(AwsRetryStrategy.standardRetryStrategy()))
+            .overrideConfiguration(calls ->
+                calls
+                    .apiCallTimeout(config.timeout())
+                    .retryStrategy(AwsRetryStrategy.standardRetryStrategy()))
             // Many S3 services know neither the newer checksums nor chunks. All know Content-MD5.
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)

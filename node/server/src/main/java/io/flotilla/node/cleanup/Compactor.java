@@ -138,13 +138,12 @@ final class Compactor {
     var unused =
         job.partition
             .propose(job.partition.command().setCompact(job.step).build(), "")
-            .thenCompose(
-                outcome -> { // On the apply thread, right after the step.
-                  long applyNanos = group.lastApplyNanos();
-                  long commitNanos = Math.max(0, System.nanoTime() - beganNanos - applyNanos);
-                  return CompletableFuture.supplyAsync(
-                      () -> applied(job, outcome, applyNanos, commitNanos), thread);
-                })
+            .thenCompose(outcome -> { // On the apply thread, right after the step.
+              long applyNanos = group.lastApplyNanos();
+              long commitNanos = Math.max(0, System.nanoTime() - beganNanos - applyNanos);
+              return CompletableFuture.supplyAsync(
+                  () -> applied(job, outcome, applyNanos, commitNanos), thread);
+            })
             .exceptionally(fault -> interrupted(job, fault))
             .thenApply(pause -> thread.after(pause, () -> step(group)));
   }

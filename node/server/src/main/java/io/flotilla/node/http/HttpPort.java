@@ -116,11 +116,10 @@ final class HttpPort implements AutoCloseable {
     var unused =
         channel
             .closeFuture()
-            .addListener(
-                closed -> {
-                  open.remove(connection);
-                  account.close();
-                });
+            .addListener(closed -> {
+              open.remove(connection);
+              account.close();
+            });
     Supplier<SSLEngine> tls = service.tls;
     channel.pipeline().addLast(new ChargedSocket(account, tls != null));
     if (tls != null) {

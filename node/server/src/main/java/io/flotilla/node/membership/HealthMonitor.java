@@ -166,12 +166,11 @@ public final class HealthMonitor implements AutoCloseable {
             .limit(LINKS_MAX)
             .map(NodeInfo::nodeId)
             .toList();
-    links.forEach(
-        (node, link) -> {
-          if (!chosen.contains(node)) {
-            link.close();
-          }
-        });
+    links.forEach((node, link) -> {
+      if (!chosen.contains(node)) {
+        link.close();
+      }
+    });
     links.keySet().retainAll(image.nodes().keySet());
     List<LinkProbe> probes =
         chosen.stream()

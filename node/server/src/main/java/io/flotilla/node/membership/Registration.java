@@ -54,13 +54,12 @@ public final class Registration implements AutoCloseable {
     this.kafka =
         config.kafka().listeners(node).stream()
             .filter(listener -> !listener.isSingle())
-            .map(
-                listener ->
-                    KafkaEndpoint.newBuilder()
-                        .setListener(listener.name())
-                        .setHost(listener.advertisedHost())
-                        .setPort(listener.advertisedPort())
-                        .build())
+            .map(listener ->
+                KafkaEndpoint.newBuilder()
+                    .setListener(listener.name())
+                    .setHost(listener.advertisedHost())
+                    .setPort(listener.advertisedPort())
+                    .build())
             .toList();
     this.servesKafka = !config.kafka().listeners(node).isEmpty();
     this.router = router;
@@ -137,12 +136,11 @@ public final class Registration implements AutoCloseable {
     var unused =
         RetryLoop.until(() -> closed, PAUSE, fault -> {})
             .run(router::catchUp)
-            .thenRun(
-                () -> {
-                  if (!closed && !isKnown()) {
-                    var unusedResult = register();
-                  }
-                });
+            .thenRun(() -> {
+              if (!closed && !isKnown()) {
+                var unusedResult = register();
+              }
+            });
   }
 
   /** This node's expected entry. Fields that the cluster controls keep their current values. */

@@ -296,12 +296,11 @@ public final class BlockCache implements AutoCloseable {
             ErrorReason.ERROR_REASON_BUCKET_UNAVAILABLE,
             "evicted events cannot be read: the bucket has not answered in %d s"
                 .formatted(loadMax.toSeconds()));
-    due.add(
-        () -> {
-          end(entry, null, late);
-          load.cancel(true);
-          threads.purge();
-        });
+    due.add(() -> {
+      end(entry, null, late);
+      load.cancel(true);
+      threads.purge();
+    });
   }
 
   /** Does not wait for loads: a request to the bucket may hang. */

@@ -54,15 +54,14 @@ final class LeadershipTransfer {
   CompletableFuture<Boolean> start(String peerId, long term) {
     running = new Running(peerId, term, System.nanoTime());
     return transfer(RaftPeerId.valueOf(peerId))
-        .handle(
-            (reply, fault) -> {
-              running = null;
-              boolean done = fault == null && reply.isSuccess();
-              if (!done && reply != null && isStuck(reply.getException())) {
-                stepDown("a transfer has failed");
-              }
-              return done;
-            });
+        .handle((reply, fault) -> {
+          running = null;
+          boolean done = fault == null && reply.isSuccess();
+          if (!done && reply != null && isStuck(reply.getException())) {
+            stepDown("a transfer has failed");
+          }
+          return done;
+        });
   }
 
   /** Makes the local leader a follower. Does not block. */

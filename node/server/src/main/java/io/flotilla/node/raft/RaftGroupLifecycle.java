@@ -1,10 +1,10 @@
 package io.flotilla.node.raft;
 
 import io.flotilla.node.core.Applied;
+import io.flotilla.node.raft.disk.RaftLogFiles;
 import io.flotilla.node.raft.group.RaftGroupUuids;
 import io.flotilla.node.raft.group.RebuildSource;
 import io.flotilla.node.raft.interceptor.ClosedRaftGroupInterceptor;
-import io.flotilla.node.raft.disk.RaftLogFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

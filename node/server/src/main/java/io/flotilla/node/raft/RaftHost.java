@@ -265,8 +265,8 @@ public final class RaftHost implements AutoCloseable {
 
   /**
    * Adds a group to this node; idempotent. With no peers, the replica does not vote until the
-   * leader adds it. A founder that stopped before its initial configuration was saved gets it again,
-   * and keeps its vote. Otherwise a majority of such founders could never elect a leader.
+   * leader adds it. A founder that stopped before its initial configuration was saved gets it
+   * again, and keeps its vote. Otherwise a majority of such founders could never elect a leader.
    *
    * @param recoveries how often the group was recovered from a single copy
    */

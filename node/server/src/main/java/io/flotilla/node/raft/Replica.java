@@ -249,11 +249,10 @@ public final class Replica {
   /** On the leader: whether the follower responded within the given time and is nearly in sync. */
   public boolean isCaughtUp(String follower, long withinMs, long entriesMax) {
     return followers().stream()
-        .anyMatch(
-            one ->
-                one.peer().equals(follower)
-                    && one.heardMs() <= withinMs
-                    && one.behindEntries() <= entriesMax);
+        .anyMatch(one ->
+            one.peer().equals(follower)
+                && one.heardMs() <= withinMs
+                && one.behindEntries() <= entriesMax);
   }
 
   /** The followers if this replica is the leader; otherwise empty. */

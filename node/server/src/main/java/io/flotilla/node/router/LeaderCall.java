@@ -70,14 +70,13 @@ public record LeaderCall(Router router, boolean direct) {
         responses.put(id, CompletableFuture.failedFuture(why));
       }
     }
-    byNode.forEach(
-        (node, some) -> {
-          CompletableFuture<List<T>> call = there.apply(node, some);
-          for (int i = 0; i < some.size(); i++) {
-            int index = i;
-            responses.put(some.get(i), call.thenApply(all -> all.get(index)));
-          }
-        });
+    byNode.forEach((node, some) -> {
+      CompletableFuture<List<T>> call = there.apply(node, some);
+      for (int i = 0; i < some.size(); i++) {
+        int index = i;
+        responses.put(some.get(i), call.thenApply(all -> all.get(index)));
+      }
+    });
     return responses;
   }
 

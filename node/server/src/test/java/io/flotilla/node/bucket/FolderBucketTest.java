@@ -51,10 +51,8 @@ class FolderBucketTest extends BucketContract {
     try (FolderCalls calls = new FolderCalls(Duration.ofMillis(300))) {
       Bucket bucket = new FolderBucket(root, calls);
       var reads =
-          Stream.generate(
-                  () ->
-                      CompletableFuture.runAsync(
-                          () -> bucket.get("hangs"), Thread::startVirtualThread))
+          Stream.generate(() ->
+                  CompletableFuture.runAsync(() -> bucket.get("hangs"), Thread::startVirtualThread))
               .limit(Runtime.getRuntime().availableProcessors() + 1L)
               .toList();
 

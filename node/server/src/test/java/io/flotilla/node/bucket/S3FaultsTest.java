@@ -158,14 +158,12 @@ class S3FaultsTest {
   void aDownloadThatEndsEarlyIsRepeatedAndNeverReturned() {
     AtomicInteger cuts = new AtomicInteger(1);
     Bucket bucket =
-        served(
-            exchange -> {
-              exchange.sendResponseHeaders(200, 10);
-              TEXT.substring(cuts.getAndDecrement() > 0 ? 5 : 0)
-                  .writeTo(exchange.getResponseBody());
-              exchange.getResponseBody().flush();
-              exchange.getResponseBody().close();
-            });
+        served(exchange -> {
+          exchange.sendResponseHeaders(200, 10);
+          TEXT.substring(cuts.getAndDecrement() > 0 ? 5 : 0).writeTo(exchange.getResponseBody());
+          exchange.getResponseBody().flush();
+          exchange.getResponseBody().close();
+        });
 
     assertThat(bucket.get("a")).isEqualTo(TEXT);
     cuts.set(100);
@@ -190,11 +188,10 @@ class S3FaultsTest {
   @Test
   void aRedirectNamesTheRightRegion() {
     Bucket bucket =
-        served(
-            exchange -> {
-              exchange.getResponseHeaders().add("x-amz-bucket-region", "eu-north-1");
-              answer(exchange, 301, "<Error><Code>PermanentRedirect</Code></Error>");
-            });
+        served(exchange -> {
+          exchange.getResponseHeaders().add("x-amz-bucket-region", "eu-north-1");
+          answer(exchange, 301, "<Error><Code>PermanentRedirect</Code></Error>");
+        });
 
     assertFault(() -> bucket.get("a")).contains("set backup.s3.region to eu-north-1");
   }
@@ -203,11 +200,10 @@ class S3FaultsTest {
   void uploadsAndDeletionsCarryTheChecksumThatAllServicesKnow() {
     List<String> checksums = new CopyOnWriteArrayList<>();
     Bucket bucket =
-        served(
-            exchange -> {
-              checksums.add(exchange.getRequestHeaders().getFirst("Content-MD5"));
-              answer(exchange, 200, "");
-            });
+        served(exchange -> {
+          checksums.add(exchange.getRequestHeaders().getFirst("Content-MD5"));
+          answer(exchange, 200, "");
+        });
 
     bucket.put("a", TEXT);
     bucket.delete(List.of("a"));
@@ -218,15 +214,14 @@ class S3FaultsTest {
   @Test
   void aBucketThatRequiresEncryptionNamesTheSettingAndThenGetsTheHeaders() {
     Bucket plain =
-        served(
-            exchange -> {
-              var headers = exchange.getRequestHeaders();
-              boolean allowed =
-                  "aws:kms".equals(headers.getFirst("x-amz-server-side-encryption"))
-                      && "alias/acme"
-                          .equals(headers.getFirst("x-amz-server-side-encryption-aws-kms-key-id"));
-              answer(exchange, allowed ? 200 : 403, "");
-            });
+        served(exchange -> {
+          var headers = exchange.getRequestHeaders();
+          boolean allowed =
+              "aws:kms".equals(headers.getFirst("x-amz-server-side-encryption"))
+                  && "alias/acme"
+                      .equals(headers.getFirst("x-amz-server-side-encryption-aws-kms-key-id"));
+          answer(exchange, allowed ? 200 : 403, "");
+        });
     assertFault(() -> plain.put("a", TEXT)).contains("set backup.s3.encryption");
 
     settings.put("FLOTILLA_BACKUP_S3_ENCRYPTION", "aws:kms");
@@ -241,18 +236,17 @@ class S3FaultsTest {
   void aServiceWithoutBatchDeletesGetsSingleOnes() {
     List<String> deleted = new CopyOnWriteArrayList<>();
     Bucket bucket =
-        served(
-            exchange -> {
-              String path = exchange.getRequestURI().getPath();
-              if (!exchange.getRequestMethod().equals("DELETE")) {
-                answer(exchange, 400, "<Error><Code>InvalidArgument</Code></Error>");
-              } else if (path.endsWith("gone")) {
-                answer(exchange, 404, "<Error><Code>NoSuchKey</Code></Error>");
-              } else {
-                deleted.add(path);
-                answer(exchange, path.endsWith("locked") ? 403 : 200, "");
-              }
-            });
+        served(exchange -> {
+          String path = exchange.getRequestURI().getPath();
+          if (!exchange.getRequestMethod().equals("DELETE")) {
+            answer(exchange, 400, "<Error><Code>InvalidArgument</Code></Error>");
+          } else if (path.endsWith("gone")) {
+            answer(exchange, 404, "<Error><Code>NoSuchKey</Code></Error>");
+          } else {
+            deleted.add(path);
+            answer(exchange, path.endsWith("locked") ? 403 : 200, "");
+          }
+        });
 
     bucket.delete(List.of("a", "gone", "b"));
 

@@ -35,15 +35,14 @@ class BlockCacheTest {
   private final AtomicInteger loadsOfFirst = new AtomicInteger();
 
   BlockCacheTest() {
-    cache.loadFrom(
-        (id, segment, index) -> {
-          if (index > 0) {
-            end.join();
-          } else {
-            loadsOfFirst.incrementAndGet();
-          }
-          return List.of(StoredBatch.getDefaultInstance());
-        });
+    cache.loadFrom((id, segment, index) -> {
+      if (index > 0) {
+        end.join();
+      } else {
+        loadsOfFirst.incrementAndGet();
+      }
+      return List.of(StoredBatch.getDefaultInstance());
+    });
   }
 
   @AfterEach
@@ -76,12 +75,11 @@ class BlockCacheTest {
   void sixteenVirtualThreadsLoadAllBlocks() {
     List<Thread> loaders = new CopyOnWriteArrayList<>();
     try (BlockCache large = new BlockCache(1 << 30, Time.SYSTEM)) {
-      large.loadFrom(
-          (id, segment, index) -> {
-            loaders.add(Thread.currentThread());
-            end.join();
-            return List.of();
-          });
+      large.loadFrom((id, segment, index) -> {
+        loaders.add(Thread.currentThread());
+        end.join();
+        return List.of();
+      });
       for (int index = 0; index < 20; index++) {
         var block = new BlockCache.Block(new PartitionId(1, 0), SEGMENT, index);
         assertThat(large.readAhead(block, "alice")).isTrue();

@@ -55,11 +55,8 @@ class StuckLeaderTest {
     Replica leader = Objects.requireNonNull(nodes.node(id).host.replica(GROUP));
     String other = id % 3 + 1 + ".aa";
     leaveSteppingDown(nodes.node(id).host, other);
-    assertThatThrownBy(
-            () ->
-                leader
-                    .propose(ByteString.copyFromUtf8("a"))
-                    .get(SOON.toSeconds(), TimeUnit.SECONDS))
+    assertThatThrownBy(() ->
+            leader.propose(ByteString.copyFromUtf8("a")).get(SOON.toSeconds(), TimeUnit.SECONDS))
         .hasRootCauseMessage(id + ".aa@group-000000000001 is stepping down");
 
     assertThat(leader.transferLeadership(other).get(SOON.toSeconds(), TimeUnit.SECONDS)).isFalse();

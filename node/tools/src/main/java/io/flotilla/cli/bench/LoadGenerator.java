@@ -133,11 +133,10 @@ public final class LoadGenerator implements AutoCloseable {
       var unused =
           producer
               .publish(plan.topic(), event)
-              .whenComplete(
-                  (position, fault) -> {
-                    room.release();
-                    answered(from, length, position, fault);
-                  });
+              .whenComplete((position, fault) -> {
+                room.release();
+                answered(from, length, position, fault);
+              });
     }
   }
 

@@ -6,8 +6,8 @@ import org.apache.ratis.server.raftlog.RaftLogIndex;
 
 /**
  * The index of the next entry to send to a follower. A response may raise it while the appender
- * builds a request with earlier entries. In Ratis 3.3 the appender then fails, and the follower
- * is rebuilt. Here the higher index stays, as if the response had come a moment later. Thread-safe.
+ * builds a request with earlier entries. In Ratis 3.3 the appender then fails, and the follower is
+ * rebuilt. Here the higher index stays, as if the response had come a moment later. Thread-safe.
  */
 public final class FollowerNextIndex extends RaftLogIndex {
 

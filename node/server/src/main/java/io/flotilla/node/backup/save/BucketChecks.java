@@ -262,11 +262,10 @@ public final class BucketChecks {
     ToLongFunction<Lost> hash = one -> GroupCollector.hash(one.name(raftGroup)) + one.bytes();
     LongStream.Builder hashes = LongStream.builder();
     Set<String> cycles = new HashSet<>();
-    eachSegment(
-        one -> {
-          hashes.add(hash.applyAsLong(one));
-          cycles.add(ObjectNames.cycle(raftGroup, one.segment().getCycle()));
-        });
+    eachSegment(one -> {
+      hashes.add(hash.applyAsLong(one));
+      cycles.add(ObjectNames.cycle(raftGroup, one.segment().getCycle()));
+    });
     long[] wanted = hashes.build().sorted().toArray();
     BitSet unseen = new BitSet();
     unseen.set(0, wanted.length);
@@ -280,15 +279,14 @@ public final class BucketChecks {
     context.folder().listSubfolders(ObjectNames.group(raftGroup), cycles, see);
     String loss = log.image().backup().getLoss();
     if (!unseen.isEmpty() || !loss.isEmpty()) {
-      eachSegment(
-          one -> {
-            int at = Arrays.binarySearch(wanted, hash.applyAsLong(one));
-            if (at >= 0 && unseen.get(at)) {
-              segmentLost(one);
-            } else if (loss.contains(one.name(raftGroup))) {
-              readBack(one);
-            }
-          });
+      eachSegment(one -> {
+        int at = Arrays.binarySearch(wanted, hash.applyAsLong(one));
+        if (at >= 0 && unseen.get(at)) {
+          segmentLost(one);
+        } else if (loss.contains(one.name(raftGroup))) {
+          readBack(one);
+        }
+      });
     }
     long now = context.time().nanos();
     allSeenUntilNanos =
@@ -344,12 +342,11 @@ public final class BucketChecks {
       partNames(of).stream()
           .filter(due)
           .forEach(name -> reads.add(() -> partLost(of, context.folder().damageOf(name))));
-      eachSegment(
-          one -> {
-            if (due.test(one.name(raftGroup))) {
-              reads.add(() -> readBack(one));
-            }
-          });
+      eachSegment(one -> {
+        if (due.test(one.name(raftGroup))) {
+          reads.add(() -> readBack(one));
+        }
+      });
       slotsATurn = Math.clamp(count * NAMES_MAX / (reads.size() + 1), 1, SLOTS / 10);
     }
     nextSlot = first + count;

@@ -103,20 +103,18 @@ public final class TopicsOnDemand {
         .create(
             CreateTopicRequest.newBuilder().setTopic(topic).setPartitions(partitions).build(),
             context.asking(CREATE_MAX))
-        .handle(
-            (created, thrown) -> {
-              FlotillaException rejection = thrown == null ? null : StatusMapper.rejection(thrown);
-              // The metadata leader may have created the topic, although its response came too
-              // late.
-              if (rejection == null || ErrorClass.isTransient(rejection.reason())) {
-                audit.autoCreated(context, topic, rejection);
-              }
-              if (rejection != null
-                  && rejection.reason() != ErrorReason.ERROR_REASON_TOPIC_EXISTS) {
-                throw rejection;
-              }
-              return null;
-            });
+        .handle((created, thrown) -> {
+          FlotillaException rejection = thrown == null ? null : StatusMapper.rejection(thrown);
+          // The metadata leader may have created the topic, although its response came too
+          // late.
+          if (rejection == null || ErrorClass.isTransient(rejection.reason())) {
+            audit.autoCreated(context, topic, rejection);
+          }
+          if (rejection != null && rejection.reason() != ErrorReason.ERROR_REASON_TOPIC_EXISTS) {
+            throw rejection;
+          }
+          return null;
+        });
   }
 
   private synchronized boolean wasDeleted(String topic) {

@@ -92,14 +92,13 @@ final class AtomicCalls {
     if (running != null) {
       return running.request.getCall().getHash().equals(request.getCall().getHash())
           ? running.response.thenApply(first -> first.toBuilder().setDuplicate(true).build())
-          : running.response.handle(
-              (committed, fault) -> {
-                throw fault == null
-                    ? AtomicAttempt.idUsed(request)
-                    : new FlotillaException(
-                        ErrorReason.ERROR_REASON_TRANSACTION_PENDING,
-                        "another request with the same id was running");
-              });
+          : running.response.handle((committed, fault) -> {
+            throw fault == null
+                ? AtomicAttempt.idUsed(request)
+                : new FlotillaException(
+                    ErrorReason.ERROR_REASON_TRANSACTION_PENDING,
+                    "another request with the same id was running");
+          });
     }
     if (request.getWritesCount() == 0) {
       return new AtomicAttempt(shard, pauses, owner, "", request).find();
@@ -112,12 +111,10 @@ final class AtomicCalls {
     CompletableFuture<TransactionCallResponse> response =
         start
             .thenCompose(now -> turn(owner, key, weight(request)))
-            .thenCompose(
-                user ->
-                    attempt(owner, user, request, false)
-                        .whenComplete(
-                            (done, fault) ->
-                                shard.context.execute(() -> endTurn(owner, user, weight(request)))))
+            .thenCompose(user ->
+                attempt(owner, user, request, false)
+                    .whenComplete((done, fault) ->
+                        shard.context.execute(() -> endTurn(owner, user, weight(request)))))
             .whenComplete((done, fault) -> calls.remove(key));
     calls.put(key, new Call(request, response));
     start.complete(null);
@@ -140,14 +137,13 @@ final class AtomicCalls {
     return turns
         .await(key, TransactionMachine.CALL_MS_MAX)
         .whenComplete((woken, fault) -> user.waiting.remove(key))
-        .thenApply(
-            woken -> {
-              if (!woken) {
-                throw FlotillaException.throttled(
-                    "too many atomic publishes wait for the coordinator", RETRY_AFTER);
-              }
-              return user;
-            });
+        .thenApply(woken -> {
+          if (!woken) {
+            throw FlotillaException.throttled(
+                "too many atomic publishes wait for the coordinator", RETRY_AFTER);
+          }
+          return user;
+        });
   }
 
   private void endTurn(long owner, User user, int weight) {
@@ -170,19 +166,17 @@ final class AtomicCalls {
     attempts.put(name, attempt);
     return CompletableFuture.completedFuture(waitsForOffsets)
         .thenCompose(attempt::run)
-        .whenComplete(
-            (done, fault) -> {
-              if (!attempt.hasWaited() && !attempt.metPendingOffset()) {
-                user.adaptLimit(shard.context.time().nanos() - began, weight(request));
-              }
-              attempts.remove(name);
-              shard.checkTimeout(name);
-            })
-        .exceptionallyCompose(
-            fault ->
-                attempt.metPendingOffset() && !waitsForOffsets
-                    ? attempt(owner, user, request, true)
-                    : CompletableFuture.failedFuture(fault));
+        .whenComplete((done, fault) -> {
+          if (!attempt.hasWaited() && !attempt.metPendingOffset()) {
+            user.adaptLimit(shard.context.time().nanos() - began, weight(request));
+          }
+          attempts.remove(name);
+          shard.checkTimeout(name);
+        })
+        .exceptionallyCompose(fault ->
+            attempt.metPendingOffset() && !waitsForOffsets
+                ? attempt(owner, user, request, true)
+                : CompletableFuture.failedFuture(fault));
   }
 
   /** Skips names that lack markers, so that a partition without a leader delays no other. */

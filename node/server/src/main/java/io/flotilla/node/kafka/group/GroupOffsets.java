@@ -99,9 +99,8 @@ record GroupOffsets(KafkaGroupApi groups, TopologyApi topology) {
                 request.generationIdOrMemberEpoch())
             .build();
     return call.admit(CommitOffsetsRequest.getDescriptor())
-        .thenCompose(
-            admission ->
-                groups.commitKafkaOffsets(admission, sender, wanted, GroupApis.forwards(call)))
+        .thenCompose(admission ->
+            groups.commitKafkaOffsets(admission, sender, wanted, GroupApis.forwards(call)))
         .thenApply(this::committed);
   }
 
@@ -174,10 +173,9 @@ record GroupOffsets(KafkaGroupApi groups, TopologyApi topology) {
                 ? AddMode.ADD_MODE_BEGIN
                 : AddMode.ADD_MODE_EXTEND);
     return call.admit(CommitOffsetsRequest.getDescriptor())
-        .thenCompose(
-            admission ->
-                groups.commitInTransaction(
-                    admission, sender, add.build(), wanted, GroupApis.forwards(call)))
+        .thenCompose(admission ->
+            groups.commitInTransaction(
+                admission, sender, add.build(), wanted, GroupApis.forwards(call)))
         .thenApply(GroupOffsets::pending);
   }
 
@@ -236,11 +234,10 @@ record GroupOffsets(KafkaGroupApi groups, TopologyApi topology) {
             request.topics() == null
                 ? null
                 : request.topics().stream()
-                    .map(
-                        topic ->
-                            new OffsetFetchRequestData.OffsetFetchRequestTopics()
-                                .setName(topic.name())
-                                .setPartitionIndexes(topic.partitionIndexes()))
+                    .map(topic ->
+                        new OffsetFetchRequestData.OffsetFetchRequestTopics()
+                            .setName(topic.name())
+                            .setPartitionIndexes(topic.partitionIndexes()))
                     .toList());
   }
 
@@ -250,25 +247,22 @@ record GroupOffsets(KafkaGroupApi groups, TopologyApi topology) {
         group.topics() == null
             ? null
             : group.topics().stream()
-                .flatMap(
-                    topic ->
-                        topic.partitionIndexes().stream()
-                            .map(one -> wanted(topic.name(), topic.topicId(), one, call)))
+                .flatMap(topic ->
+                    topic.partitionIndexes().stream()
+                        .map(one -> wanted(topic.name(), topic.topicId(), one, call)))
                 .toList();
     return call.admit(FetchOffsetsRequest.getDescriptor())
-        .thenCompose(
-            admission ->
-                groups.fetchKafkaOffsets(
-                    admission, group.groupId(), wanted, stable, GroupApis.forwards(call)))
+        .thenCompose(admission ->
+            groups.fetchKafkaOffsets(
+                admission, group.groupId(), wanted, stable, GroupApis.forwards(call)))
         .thenApply(results -> stable ? results : ignoringPending(results, wanted == null))
         .thenApply(results -> fetched(group.groupId(), results, call))
-        .exceptionally(
-            thrown ->
-                failed(
-                    group,
-                    stable || (wanted != null && wanted.size() > 1),
-                    error(StatusMapper.rejection(thrown)),
-                    call));
+        .exceptionally(thrown ->
+            failed(
+                group,
+                stable || (wanted != null && wanted.size() > 1),
+                error(StatusMapper.rejection(thrown)),
+                call));
   }
 
   /**

@@ -21,10 +21,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Raft log segment in the format of Ratis 3.3, read without Ratis. It has a header, then
- * entries, then zeros. Each entry is preceded by its length (a varint) and followed by a CRC-32C of
- * both. Only the open segment has no end index in its name. One file is in memory at a time.
- * Immutable.
+ * A Raft log segment in the format of Ratis 3.3, read without Ratis. It has a header, then entries,
+ * then zeros. Each entry is preceded by its length (a varint) and followed by a CRC-32C of both.
+ * Only the open segment has no end index in its name. One file is in memory at a time. Immutable.
  *
  * @param first the index of its first entry
  * @param end the index of its last entry; negative = the segment was still open

@@ -47,10 +47,9 @@ public final class PeerConnections {
       Executor ownThread = task -> new Thread(task, "flotilla-raft-reconnect").start();
       CompletableFuture.allOf(
               peers(server).stream()
-                  .map(
-                      peer ->
-                          CompletableFuture.runAsync(
-                              () -> rpc.getProxies().resetProxy(peer.getId()), ownThread))
+                  .map(peer ->
+                      CompletableFuture.runAsync(
+                          () -> rpc.getProxies().resetProxy(peer.getId()), ownThread))
                   .toArray(CompletableFuture<?>[]::new))
           .join();
     }

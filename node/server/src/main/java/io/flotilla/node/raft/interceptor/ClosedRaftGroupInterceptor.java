@@ -15,10 +15,10 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects calls from peers to groups that are being closed or opened. In Ratis 3.3, an append
- * that reaches a starting group makes the start fail, and the parts already started are leaked. The
- * peer retries a rejected call. Also rejects entries for a replica that cannot apply them until it
- * is rebuilt. Thread-safe; runs on the transport's threads.
+ * Rejects calls from peers to groups that are being closed or opened. In Ratis 3.3, an append that
+ * reaches a starting group makes the start fail, and the parts already started are leaked. The peer
+ * retries a rejected call. Also rejects entries for a replica that cannot apply them until it is
+ * rebuilt. Thread-safe; runs on the transport's threads.
  */
 public final class ClosedRaftGroupInterceptor implements ServerInterceptor {
 

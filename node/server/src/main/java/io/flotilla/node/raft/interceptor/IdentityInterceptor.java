@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  * Checks what {@link SenderInterceptor} adds to each Raft call: the caller's identity, and its
  * history of the group. Ratis checks neither. Thread-safe; runs on the receiving thread.
  *
- * <p>Also rejects requests that are addressed to another peer name, which Ratis 3.3 never
- * compares with its own. A node with a new disk at an old address would accept the entries of the
- * member that it replaces, and make it appear alive.
+ * <p>Also rejects requests that are addressed to another peer name, which Ratis 3.3 never compares
+ * with its own. A node with a new disk at an old address would accept the entries of the member
+ * that it replaces, and make it appear alive.
  *
  * <p>Also rejects a leader's InstallSnapshot request to a new member until the group is open. Ratis
  * marks the request as in progress before it finds that the log is not open yet. Ratis would then

@@ -43,8 +43,8 @@ public final class LeaderInfo {
   }
 
   /**
-   * The replica's role; empty while a leader steps down. Ratis 3.3 asserts that the current term
-   * is the leader's own, which is false at that moment.
+   * The replica's role; empty while a leader steps down. Ratis 3.3 asserts that the current term is
+   * the leader's own, which is false at that moment.
    */
   public static RoleInfoProto role(DivisionInfo info) {
     try {

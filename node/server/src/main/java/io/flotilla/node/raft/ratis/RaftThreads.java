@@ -5,9 +5,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The threads of a node's Raft groups. In Ratis 3.3, a leader's thread that counts
- * acknowledgements may fail with an exception when its log is closed. That is harmless, and is only
- * logged at DEBUG. Java prints any other uncaught exception on standard error. Thread-safe.
+ * The threads of a node's Raft groups. In Ratis 3.3, a leader's thread that counts acknowledgements
+ * may fail with an exception when its log is closed. That is harmless, and is only logged at DEBUG.
+ * Java prints any other uncaught exception on standard error. Thread-safe.
  */
 public final class RaftThreads extends ThreadGroup {
 

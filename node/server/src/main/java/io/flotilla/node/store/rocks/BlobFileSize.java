@@ -1,6 +1,5 @@
 package io.flotilla.node.store.rocks;
 
-
 /**
  * The size of new blob files, which follows the size of the store. A flush writes rows in key
  * order, so a small file mostly holds one partition and is deleted with it. That returns space on a

@@ -22,8 +22,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Corrupts the Raft log on one of three replicas, and checks that the damage is found before the
@@ -275,12 +273,11 @@ class DamagedLogTest {
       nodes.count();
       await()
           .atMost(RaftNodes.SOON)
-          .until(
-              () -> {
-                DurableIndexes durable =
-                    DurableIndexes.read(folder.resolve("node-1/raft/durable-index"));
-                return durable != null && durable.of(RaftNodes.GROUP).index() > 0;
-              });
+          .until(() -> {
+            DurableIndexes durable =
+                DurableIndexes.read(folder.resolve("node-1/raft/durable-index"));
+            return durable != null && durable.of(RaftNodes.GROUP).index() > 0;
+          });
     }
   }
 

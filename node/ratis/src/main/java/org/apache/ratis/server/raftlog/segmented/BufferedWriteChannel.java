@@ -123,12 +123,11 @@ final class BufferedWriteChannel implements Closeable {
 
   private void write(ByteBuffer bytes) throws IOException {
     synced = false;
-    guarded(
-        () -> {
-          while (bytes.hasRemaining()) {
-            channel.write(bytes);
-          }
-        });
+    guarded(() -> {
+      while (bytes.hasRemaining()) {
+        channel.write(bytes);
+      }
+    });
   }
 
   /**

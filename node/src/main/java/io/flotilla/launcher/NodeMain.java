@@ -91,6 +91,7 @@ public final class NodeMain {
       // These settings apply until the next start, even if the file changes.
       LOG.info("settings from {}: {}", file == null ? "the environment" : file, loaded.given());
       loaded.warnings().forEach(LOG::warn);
+      new DataFolder(loaded.config().dir()).requireKnownFormat();
       chooseNettyFolder(loaded.config().dir());
       ClusterFileFetch.ifMissing(loaded.config(), environment);
       NodeConfig config = Joining.complete(loaded.config());

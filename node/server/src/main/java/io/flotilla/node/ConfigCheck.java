@@ -1,7 +1,5 @@
 package io.flotilla.node;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.ConfigException;
 import io.flotilla.node.config.ConfigLoader;
@@ -16,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Validates a node's configuration without starting the node: it opens no port and writes no file.
@@ -64,9 +63,8 @@ public final class ConfigCheck {
   /**
    * Returns {@code {"faults": [...]}}, or the node's effective setup with this machine's memory.
    */
-  public static String check(Path file, Map<String, String> environment)
-      throws JsonProcessingException {
-    return new JsonMapper().writeValueAsString(responseFor(file, environment));
+  public static String check(Path file, Map<String, String> environment) {
+    return JsonMapper.shared().writeValueAsString(responseFor(file, environment));
   }
 
   private static Record responseFor(Path file, Map<String, String> environment) {
@@ -97,13 +95,12 @@ public final class ConfigCheck {
       return List.of();
     }
     return config.kafka().listeners(config.self()).stream()
-        .map(
-            one ->
-                "%s for %s %d"
-                    .formatted(
-                        DisplayFormat.address(one.advertisedHost(), one.advertisedPort()),
-                        one.portKey(),
-                        one.port()))
+        .map(one ->
+            "%s for %s %d"
+                .formatted(
+                    DisplayFormat.address(one.advertisedHost(), one.advertisedPort()),
+                    one.portKey(),
+                    one.port()))
         .toList();
   }
 }

@@ -38,6 +38,15 @@ public record DataFolder(Path dir) {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss.SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
 
+  /**
+   * Call this before anything in the folder is written, even a lock or a temporary file.
+   *
+   * @throws IllegalStateException if this version does not know the folder's format
+   */
+  public void requireKnownFormat() {
+    new IdentityFile(dir).fields();
+  }
+
   /** A marker: the node has seen its original run, so this folder is a copy. */
   Path copyMarker() {
     return dir.resolve(COPY);
@@ -88,6 +97,7 @@ public record DataFolder(Path dir) {
     if (!Files.exists(dir.resolve(RESET))) {
       return;
     }
+    requireKnownFormat();
     requireStopped();
     Path aside = Files.createDirectories(resetTarget());
     DurableFiles.syncFolder(dir.resolve(SET_ASIDE));

@@ -47,7 +47,6 @@ import io.flotilla.node.membership.Registration;
 import io.flotilla.node.membership.ReportExchange;
 import io.flotilla.node.metrics.NodeMeters;
 import io.flotilla.node.metrics.TrafficMeters;
-import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.IdentityCheck;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.model.TrustedTime;
@@ -147,6 +146,7 @@ public final class FlotillaNode implements AutoCloseable {
    * @param fatal called, on any thread, when the process must stop
    */
   public FlotillaNode(NodeConfig config, BiConsumer<String, Throwable> fatal) {
+    new DataFolder(config.dir()).requireKnownFormat();
     this.config = config;
     this.fatal =
         (what, cause) -> {
@@ -380,7 +380,6 @@ public final class FlotillaNode implements AutoCloseable {
     broker.start();
     web.start();
     MetadataImage known = observer.stored();
-    FeatureLevel.requireKnown(known.featureLevel());
     var others = new Bootstrap(config, known, probe).enter(identityFile, reports::calledBy);
     learnRecoveries(known);
     probe.endWait();

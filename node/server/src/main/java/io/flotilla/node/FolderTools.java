@@ -98,6 +98,7 @@ public final class FolderTools {
    */
   public static List<String> export(
       Path dir, String name, IntPredicate chosen, ObjIntConsumer<StoredBatch> batches) {
+    new DataFolder(dir).requireKnownFormat();
     if (!Files.exists(dir.resolve(DataFolder.STORE).resolve("CURRENT"))) {
       throw new IllegalStateException(dir + " has no data of a node");
     }

@@ -1,8 +1,5 @@
 package io.flotilla.node;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.flotilla.fsync.DurableFiles;
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.model.NodeIdentity;
@@ -16,17 +13,26 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The file identity.json in the data folder: this node's identity and the cluster it belongs to.
- * Written by rename, with fsync of file and folder, so a crash leaves either the old or the new
- * version.
+ * The file identity.json in the data folder: the folder's format, this node's identity and the
+ * cluster it belongs to. Written by rename, with fsync of file and folder, so a crash leaves either
+ * the old or the new version.
  */
 final class IdentityFile {
 
   /** Unknown fields from a later version are ignored, and preserved when the file is written. */
-  private static final ObjectMapper JSON =
-      new ObjectMapper().configure(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES, false);
+  private static final JsonMapper JSON = JsonMapper.shared();
+
+  /**
+   * The layout of the data folder. Raise it when an older version would misread a file there.
+   * Versions up to 0.2.0 have format 1, and neither write nor check the field.
+   */
+  private static final int FORMAT = 1;
 
   static final String NAME = "identity.json";
 
@@ -54,7 +60,7 @@ final class IdentityFile {
         write(fresh);
         return fresh;
       }
-      NodeIdentity identity = JSON.readValue(Files.readAllBytes(file), NodeIdentity.class);
+      NodeIdentity identity = JSON.treeToValue(fields(), NodeIdentity.class);
       if (identity.nodeId() == 0) { // The node has not yet received an id from the cluster.
         return new NodeIdentity(nodeId, identity.incarnation(), "", List.of());
       }
@@ -70,6 +76,8 @@ final class IdentityFile {
       return identity;
     } catch (IOException e) {
       throw new UncheckedIOException(file + " cannot be read or written", e);
+    } catch (JacksonException e) {
+      throw damaged(e);
     }
   }
 
@@ -100,19 +108,18 @@ final class IdentityFile {
   }
 
   void write(NodeIdentity identity) {
-    update(
-        fields ->
-            fields
-                .put("nodeId", identity.nodeId())
-                .put("incarnation", identity.incarnation())
-                .put("clusterId", identity.clusterId())
-                .putPOJO("founders", identity.founders()));
+    update(fields ->
+        fields
+            .put("nodeId", identity.nodeId())
+            .put("incarnation", identity.incarnation())
+            .put("clusterId", identity.clusterId())
+            .putPOJO("founders", identity.founders()));
   }
 
   /** The addresses that were configured at earlier starts, the newest first. */
   List<ClusterNode> addresses() {
     List<ClusterNode> addresses = new ArrayList<>();
-    fields().path("addresses").forEach(each -> addresses.add(ClusterNode.parse(each.asText())));
+    fields().path("addresses").forEach(each -> addresses.add(ClusterNode.parse(each.asString())));
     return addresses;
   }
 
@@ -130,7 +137,7 @@ final class IdentityFile {
 
   /** The {@code node.instance} with which this node last was a member; empty if none. */
   String instance() {
-    return fields().path("instance").asText();
+    return fields().path("instance").asString("");
   }
 
   void writeInstance(String instance) {
@@ -139,18 +146,35 @@ final class IdentityFile {
     }
   }
 
-  private ObjectNode fields() {
+  /** Fails if the folder has a format that this version does not know. Changes no file. */
+  ObjectNode fields() {
+    ObjectNode fields;
     try {
-      return Files.exists(file)
-          ? JSON.readValue(Files.readAllBytes(file), ObjectNode.class)
-          : JSON.createObjectNode();
+      fields =
+          Files.exists(file)
+              ? JSON.readValue(Files.readAllBytes(file), ObjectNode.class)
+              : JSON.createObjectNode();
     } catch (IOException e) {
       throw new UncheckedIOException(file + " cannot be read", e);
+    } catch (JacksonException e) {
+      throw damaged(e);
     }
+    JsonNode format = fields.path("format");
+    if (!format.isMissingNode() && !(format.isInt() && format.intValue() == FORMAT)) {
+      throw new IllegalStateException(
+          ("the data folder %s has format %s, and version %s reads only format %d. Nothing was"
+                  + " changed: use the version that wrote the folder, or a newer one")
+              .formatted(dir, format, Version.get(), FORMAT));
+    }
+    return fields;
+  }
+
+  private IllegalStateException damaged(JacksonException why) {
+    return new IllegalStateException(file + " is damaged: " + why.getOriginalMessage(), why);
   }
 
   private void update(Consumer<ObjectNode> change) {
-    ObjectNode fields = fields();
+    ObjectNode fields = fields().put("format", FORMAT);
     change.accept(fields);
     try {
       Files.createDirectories(dir);

@@ -6,6 +6,7 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.MetadataReader;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.membership.DamagedData;
+import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.raft.disk.RaftGroupFolders;
 import io.flotilla.node.raft.disk.RaftGroupRows;
@@ -83,6 +84,7 @@ final class StartupRecovery {
 
   /** Opens the store. Returns once all Raft data that remains can be trusted. */
   Store openStore() {
+    requireKnownLevel();
     Store store;
     try {
       store = open();
@@ -105,6 +107,18 @@ final class StartupRecovery {
     } catch (RuntimeException e) {
       store.close();
       throw e;
+    }
+  }
+
+  /** Data of a higher feature level could look damaged, and would then be moved aside. */
+  private void requireKnownLevel() {
+    FeatureLevel.requireKnown(copy.orNewer(MetadataImage.EMPTY).featureLevel());
+    if (Files.exists(storeDir.resolve("CURRENT"))) {
+      try (Store unchanged = RocksStore.preview(storeDir, settings)) {
+        FeatureLevel.requireKnown(MetadataReader.featureLevel(unchanged));
+      } catch (CorruptStoreException | RocksFault | IOException e) {
+        LOG.warn("could not read the feature level from the store: {}", e.getMessage());
+      }
     }
   }
 

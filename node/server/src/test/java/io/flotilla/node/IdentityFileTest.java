@@ -10,6 +10,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class IdentityFileTest {
 
@@ -71,6 +73,31 @@ class IdentityFileTest {
     new IdentityFile(folder).write(fresh.withIncarnation("ab"));
 
     assertThat(Files.readString(file)).contains("\"x\" : 1", "\"ab\"");
+  }
+
+  @Test
+  void aNewFolderNamesItsFormat() {
+    new IdentityFile(folder).open(1);
+
+    assertThat(folder.resolve("identity.json")).content().contains("\"format\" : 1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"2", "0", "1.5", "\"1\"", "null"})
+  void anyOtherFormatIsRefusedWhateverElseTheFileHas(String format) throws IOException {
+    Files.writeString(folder.resolve("identity.json"), "{\"format\": " + format + "}");
+
+    assertThatThrownBy(() -> new IdentityFile(folder).open(1))
+        .hasMessageContaining(folder + " has format " + format + ",");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "[]", "{\"nodeId\": 1", "{\"nodeId\": \"one\"}"})
+  void aDamagedFileIsNamed(String content) throws IOException {
+    Files.writeString(folder.resolve("identity.json"), content);
+
+    assertThatThrownBy(() -> new IdentityFile(folder).open(1))
+        .hasMessageContaining("identity.json is damaged");
   }
 
   @Test

@@ -49,6 +49,11 @@ public final class MetadataReader {
     return counters(view).getRevision();
   }
 
+  /** The stored feature level. Reads no other row, since a newer version may have written them. */
+  public static int featureLevel(View view) {
+    return counters(view).getFeatureLevel();
+  }
+
   /** All rows that an image is made of. */
   public static MetadataCopy copy(View view) {
     MetadataCopy.Builder copy = MetadataCopy.newBuilder().setCounters(counters(view));

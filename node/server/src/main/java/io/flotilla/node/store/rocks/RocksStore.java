@@ -130,6 +130,12 @@ public final class RocksStore implements Store {
     return openFiles(directory, settings, (what, cause) -> {}, true);
   }
 
+  /** Like {@link #openReadOnly}, for the node that is about to open the store. */
+  public static RocksStore preview(Path directory, RocksSettings settings) throws IOException {
+    RocksNative.load(directory);
+    return openFiles(directory, settings, (what, cause) -> {}, true);
+  }
+
   private static RocksStore openFiles(
       Path directory,
       RocksSettings settings,

@@ -5,7 +5,6 @@ import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_FEATURE_LEVEL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.common.net.HostAndPort;
 import io.flotilla.cli.Main;
 import io.flotilla.client.Event;
 import io.flotilla.client.FeatureLevels;
@@ -16,6 +15,7 @@ import io.flotilla.cluster.check.History;
 import io.flotilla.cluster.check.Write.Outcome;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.Build;
+import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Restoring;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
@@ -34,7 +34,6 @@ import io.flotilla.proto.v1.BackupServiceGrpc;
 import io.flotilla.proto.v1.RestoreClusterRequest;
 import io.flotilla.proto.v1.StartBackupRequest;
 import java.io.IOException;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -69,6 +68,9 @@ class UpgradeTest {
 
   /** A folder that is named after the last release's version, with its jars in {@code lib}. */
   private static final String RELEASED = System.getProperty("flotilla.released", "");
+
+  /** The home of a JDK 17, the oldest Java on which the client of 0.2.0 runs. */
+  private static final String JAVA_17 = System.getProperty("flotilla.java17", "");
 
   @TempDir Path folder;
 
@@ -146,14 +148,6 @@ class UpgradeTest {
     }
   }
 
-  private static void assertKafkaPortIsClosed(TestCluster cluster, int node) throws IOException {
-    HostAndPort address = HostAndPort.fromString(cluster.node(node).kafkaServer());
-    try (Socket socket = new Socket(address.getHost(), address.getPort())) {
-      socket.setSoTimeout(5_000);
-      assertThat(socket.getInputStream().read()).as("the node closes the connection").isEqualTo(-1);
-    }
-  }
-
   /** Appends a letter. Returns all letters, as a member of a Kafka group reads and commits them. */
   private static List<String> writeAndReadWithKafka(TestCluster cluster, String letter)
       throws Exception {
@@ -186,7 +180,6 @@ class UpgradeTest {
     producer.send(new ProducerRecord<>("bills", bill)).get();
   }
 
-  /** The last release's client knows nothing of transactions, so the nodes must do it all. */
   private void assertReleasedClientGetsOnlyCommittedEvents(TestCluster cluster) throws Exception {
     cluster.createTopic("bills", 1);
     String servers = cluster.kafkaServers();
@@ -224,7 +217,7 @@ class UpgradeTest {
     }
   }
 
-  /** Asks a node of this build, whichever version leads the metadata. */
+  /** Asks one node, whichever version leads the metadata. */
   private void assertBackupIsRefused(TestCluster cluster, int node) {
     var backup = BackupServiceGrpc.newBlockingStub(cluster.wire(node).channel());
     String url = folder.resolve("backup").toString();
@@ -243,10 +236,8 @@ class UpgradeTest {
     assertThat(Path.of(url)).doesNotExist();
   }
 
-  /** The first backup of the cluster has the events and the commit that the last release wrote. */
-  private void backUpAndRestore(TestCluster cluster, History orders) {
-    String url = folder.resolve("backup").toString();
-    run(cluster, 0, "", "backup", "start", url);
+  /** Both versions have written to this backup. */
+  private static void backUpAndRestore(TestCluster cluster, String url, History orders) {
     run(cluster, 0, "", "backup", "now");
     List<ReceivedEvent> letters = ReplicaDump.read(cluster.wire(1), "letters", 0);
     cluster.killAll();
@@ -261,19 +252,56 @@ class UpgradeTest {
     }
   }
 
+  private static void assumeSet(String property, String otherwise) {
+    if (property.isEmpty()) {
+      System.out.println("SKIPPED: " + otherwise);
+      Assumptions.abort(otherwise);
+    }
+  }
+
+  @Test
+  void aProgramOnTheLastReleasesClientAndJava17PublishesAndConsumes() {
+    assumeSet(RELEASED, "the client of the last release; see .ci/last-release");
+    assumeSet(JAVA_17, "the client on Java 17; set flotilla.java17 to the home of a JDK 17");
+    Path program = NodeProcess.home().resolve("cluster-tests/src/test/java17/OldClient.java");
+    String java = Path.of(JAVA_17, "bin", "java").toString();
+    try (TestCluster cluster = TestCluster.of(3).start();
+        FlotillaClient client = FlotillaClient.connect(cluster.servers())) {
+      cluster.createTopic("letters", 1);
+      run(cluster, 0, "", "publish", "letters", "--key", "new", "--value", "alpha");
+
+      Script.Result result =
+          Script.in(folder)
+              .run(
+                  Duration.ofMinutes(2),
+                  java,
+                  "-cp",
+                  releasedClassPath(),
+                  program.toString(),
+                  cluster.servers());
+
+      assertThat(result.exitCode()).as(result.output()).isZero();
+      assertThat(result.lines())
+          .containsSubsequence("Java 17", "0 new=alpha", "1 old=beta", "2 old=gamma");
+      assertThat(ReplicaDump.read(cluster.wire(1), "letters", 0))
+          .map(one -> one.getEvent().getValue().toStringUtf8())
+          .containsExactly("alpha", "beta", "gamma");
+      assertThat(client.admin().committedOffsets("post", "letters").get(0).offset()).isEqualTo(3);
+    }
+  }
+
   @Test
   void theLastReleaseIsUpgradedInTurnAndKeepsItsEventsCommitsAndClients() throws Exception {
-    if (RELEASED.isEmpty()) {
-      System.out.println("SKIPPED: the upgrade from the last release; see .ci/last-release");
-      Assumptions.abort("flotilla.released is not set");
-    }
+    assumeSet(RELEASED, "the upgrade from the last release; see .ci/last-release");
+    String url = folder.resolve("backup").toString();
     List<String> released = List.of("-cp", releasedClassPath());
     String readNext = "subscribe letters --group post --from earliest --max 1";
     try (TestCluster cluster =
-        TestCluster.of(3).withJava(List.of("@" + install(released))).start()) {
+        TestCluster.of(3).withKafka().withJava(List.of("@" + install(released))).start()) {
       cluster.createTopic("orders", 3);
       cluster.createTopic("letters", 1);
       awaitReleasedNodes(cluster, 3);
+      run(cluster, 0, "", "backup", "start", url);
       run(cluster, 0, "", "publish", "letters", "--value", "alpha");
       assertThat(runReleased(cluster, readNext)).contains("alpha");
       run(cluster, 0, "alpha", readNext.replace("post", "archive").split(" ", -1));
@@ -282,27 +310,30 @@ class UpgradeTest {
       try (Workload workload = Workload.start(cluster.servers(), "orders", WRITERS, seed)) {
         workload.awaitAcknowledged(SOME, SOON);
         restart(cluster, 1, build(NEWER));
-        assertBackupIsRefused(cluster, 1);
+        workload.awaitAcknowledged(SOME, SOON);
+        // The way back, from a folder in which this build has written every file.
+        cluster.node(1).terminate(STOP_MAX);
+        cluster.wipe(1);
+        cluster.start(1);
+        cluster.awaitWhole();
+        assertThat(cluster.node(1).data().resolve("identity.json")).content().contains("format");
         workload.awaitAcknowledged(SOME, SOON);
         restart(cluster, 1, released);
+        awaitReleasedNodes(cluster, 3);
+        assertThat(cluster.node(1).data().resolve("damaged")).doesNotExist();
         workload.awaitAcknowledged(SOME, SOON);
         for (int node : List.of(3, 2, 1)) {
-          cluster.node(node).openKafkaPort();
           restart(cluster, node, build(NEWER));
           awaitReleasedNodes(cluster, node - 1);
-          assertKafkaPortIsClosed(cluster, node);
           workload.awaitAcknowledged(SOME, SOON);
         }
         Await.until(
             "all nodes have reported their feature level",
             SOON,
             () -> features(cluster).supported() == FeatureLevel.newest());
-        assertKafkaPortIsClosed(cluster, 3);
-        run(cluster, 1, "cluster upgrade", "backup", "start", folder.toString());
         run(cluster, 0, "", "cluster", "upgrade");
 
-        String beta =
-            "beta".repeat(1_000); // The leader compresses it; the old client does not know that.
+        String beta = "beta".repeat(1_000); // The leader compresses it.
         runReleased(cluster, "publish letters --compression none --value " + beta);
         assertThat(runReleased(cluster, readNext)).contains("beta").doesNotContain("alpha");
         assertThat(writeAndReadWithKafka(cluster, "gamma")).containsExactly("alpha", beta, "gamma");
@@ -312,7 +343,7 @@ class UpgradeTest {
         run(cluster, 0, "all equal", "verify", "orders");
         run(cluster, 0, "all equal", "verify", "letters");
         assertReleasedClientGetsOnlyCommittedEvents(cluster);
-        backUpAndRestore(cluster, orders);
+        backUpAndRestore(cluster, url, orders);
       }
     }
   }

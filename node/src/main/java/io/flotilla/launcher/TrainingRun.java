@@ -45,9 +45,6 @@ public final class TrainingRun {
 
   private static final String TOPIC = "first";
 
-  /** How long events flow, so that their methods get profiles. */
-  private static final Duration LOAD = Duration.ofSeconds(8);
-
   /** A timeout, so that the training run cannot hang. */
   private static final long SECONDS_MAX = 60;
 
@@ -141,14 +138,9 @@ public final class TrainingRun {
     try (FlotillaClient client = administrator.build();
         Producer producer = client.producer()) {
       client.admin().createTopic(NewTopic.of(TOPIC, 1));
+      producer.publish(TOPIC, Event.of("first ".repeat(200))).join();
       try (Subscriber subscriber = client.subscribe(earliest)) {
-        long end = System.nanoTime() + LOAD.toNanos();
-        for (int round = 0; round == 0 || System.nanoTime() - end < 0; round++) {
-          for (int i = round % 4 == 0 ? 200 : 1; i > 0; i--) {
-            var unused = producer.publish(TOPIC, Event.of("first ".repeat(200)));
-          }
-          var unused = subscriber.poll(Duration.ofSeconds(SECONDS_MAX));
-        }
+        var unused = subscriber.poll(Duration.ofSeconds(SECONDS_MAX));
       }
     }
   }

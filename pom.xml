@@ -66,10 +66,12 @@
     <rocksdb.version>11.14.0</rocksdb.version>
     <micrometer.version>1.18.1</micrometer.version>
     <opentelemetry.version>1.69.1</opentelemetry.version>
-    <!-- The version that io.flotilla.node.trace.NodeSpanNames follows. Only tests need the artefact. -->
-    <opentelemetry-semconv.version>1.45.0-alpha</opentelemetry-semconv.version>
+    <!-- The version that io.flotilla.node.trace.NodeSpanNames follows. Only tests need the artefact.
+         Later ones rename messaging.system, which users' queries of traces rely on. -->
+    <opentelemetry-semconv.version>1.37.0-alpha</opentelemetry-semconv.version>
     <opentelemetry-proto.version>1.11.0-alpha</opentelemetry-proto.version>
-    <jackson.version>2.23.1</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
+    <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <nimbus.version>10.11.1</nimbus.version>
     <aws-sdk.version>2.61.10</aws-sdk.version>
     <re2j.version>1.9</re2j.version>
@@ -155,18 +157,16 @@
         <version>${opentelemetry-proto.version}</version>
       </dependency>
       <dependency>
-        <groupId>com.fasterxml.jackson</groupId>
+        <groupId>tools.jackson</groupId>
         <artifactId>jackson-bom</artifactId>
         <version>${jackson.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
       <dependency>
-        <groupId>tools.jackson</groupId>
-        <artifactId>jackson-bom</artifactId>
-        <version>3.3.1</version>
-        <type>pom</type>
-        <scope>import</scope>
+        <groupId>org.snakeyaml</groupId>
+        <artifactId>snakeyaml-engine</artifactId>
+        <version>${snakeyaml-engine.version}</version>
       </dependency>
       <dependency>
         <groupId>org.junit</groupId>
@@ -403,7 +403,8 @@
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-              <arg>-Xplugin:ErrorProne -XepAllErrorsAsWarnings -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false</arg>
+              <!-- Off: an unused variable may have a name, and List.of() may stand for an empty result. -->
+              <arg>-Xplugin:ErrorProne -Xep:UnnamedVariable:OFF -Xep:MixedMutabilityReturnType:OFF -XepAllErrorsAsWarnings -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false</arg>
             </compilerArgs>
             <annotationProcessorPaths>
               <path>

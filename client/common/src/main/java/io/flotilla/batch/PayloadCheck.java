@@ -92,20 +92,23 @@ final class PayloadCheck {
     int headerBytes = 0;
     long timestampMs = -1; // If the field is repeated, parsers keep the last one.
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-      if (tag == KEY_TAG) {
-        key = true;
-        int size = in.readRawVarint32();
-        EventCheck.keySize(size, limits);
-        in.skipRawBytes(size);
-      } else if (tag == HEADER_TAG) {
-        EventCheck.headerCount(++headers, limits);
-        headerBytes += header();
-        EventCheck.headerSize(headerBytes, limits);
-      } else if (tag == TIMESTAMP_TAG) {
-        timestampMs = in.readInt64();
-        EventCheck.timestamp("timestamp_unix_ms", timestampMs);
-      } else {
-        skip(tag);
+      switch (tag) {
+        case KEY_TAG -> {
+          key = true;
+          int size = in.readRawVarint32();
+          EventCheck.keySize(size, limits);
+          in.skipRawBytes(size);
+        }
+        case HEADER_TAG -> {
+          EventCheck.headerCount(++headers, limits);
+          headerBytes += header();
+          EventCheck.headerSize(headerBytes, limits);
+        }
+        case TIMESTAMP_TAG -> {
+          timestampMs = in.readInt64();
+          EventCheck.timestamp("timestamp_unix_ms", timestampMs);
+        }
+        default -> skip(tag);
       }
     }
     allHaveTimestamps &= timestampMs >= 0;

@@ -117,6 +117,7 @@ public final class EventTracing {
   private static final class Headers implements TextMapGetter<ReceivedEvent> {
 
     @Override
+    @SuppressWarnings("deprecation") // The application's propagators may still call it.
     public Iterable<String> keys(ReceivedEvent event) {
       return event.headers().stream().map(Header::key).toList();
     }

@@ -129,29 +129,37 @@ final class SchemaCodec {
   /** A struct, or an array of them, becomes a map. All else becomes text. */
   static Object tree(String field, @Nullable Object value) {
     Map<String, Object> tree = new TreeMap<>();
-    if (value instanceof Struct struct) {
-      for (BoundField each : struct.schema().fields()) {
-        tree.put(each.def.name, tree(each.def.name, struct.get(each)));
-      }
-    } else if (value instanceof Map<?, ?> tagged) {
-      tagged.forEach((tag, each) -> tree.put("" + tag, tree(field, each)));
-    } else if (value instanceof Object[] array) {
-      for (Object each : array) {
-        Object element = tree(field, each);
-        String name = element instanceof Map<?, ?> fields ? identity(fields) : "";
-        while (tree.containsKey("[" + name + "]")) {
-          name += "+";
+    switch (value) {
+      case Struct struct -> {
+        for (BoundField each : struct.schema().fields()) {
+          tree.put(each.def.name, tree(each.def.name, struct.get(each)));
         }
-        tree.put("[" + name + "]", element);
       }
-    } else if (value instanceof MemoryRecords records) {
-      records.batches().forEach(batch -> tree.put("[" + batch.baseOffset() + "]", tree(batch)));
-    } else if (value instanceof ByteBuffer bytes) {
-      return HexFormat.of().formatHex(Utils.toArray(bytes));
-    } else if (value instanceof Short code && field.endsWith("error_code")) {
-      return Errors.forCode(code).name();
-    } else {
-      return String.valueOf(value);
+      case Map<?, ?> tagged -> {
+        tagged.forEach((tag, each) -> tree.put("" + tag, tree(field, each)));
+      }
+      case Object[] array -> {
+        for (Object each : array) {
+          Object element = tree(field, each);
+          String name = element instanceof Map<?, ?> fields ? identity(fields) : "";
+          while (tree.containsKey("[" + name + "]")) {
+            name += "+";
+          }
+          tree.put("[" + name + "]", element);
+        }
+      }
+      case MemoryRecords records -> {
+        records.batches().forEach(batch -> tree.put("[" + batch.baseOffset() + "]", tree(batch)));
+      }
+      case ByteBuffer bytes -> {
+        return HexFormat.of().formatHex(Utils.toArray(bytes));
+      }
+      case Short code when field.endsWith("error_code") -> {
+        return Errors.forCode(code).name();
+      }
+      case null, default -> {
+        return String.valueOf(value);
+      }
     }
     return tree;
   }

@@ -60,7 +60,6 @@ final class ConfigFile {
         LoadSettings.builder()
             .setSchema(new CoreSchema()) // In it, ~ and NULL are absent values.
             .setAllowDuplicateKeys(true) // A section may be split.
-            .setBufferSize(file.length) // Engine 3.0 fails on an emoji at the end of a full buffer.
             .build();
     YAMLFactory yaml =
         YAMLFactory.builder()

@@ -60,7 +60,7 @@ class LeaderWatchTest {
     return Thread.getAllStackTraces().keySet().stream()
         .filter(thread -> thread.getName().startsWith("flotilla-leader-watch"))
         .filter(thread -> !ofOtherTests.contains(thread))
-        .map(thread -> ManagementFactory.getThreadMXBean().getThreadInfo(thread.getId()))
+        .map(thread -> ManagementFactory.getThreadMXBean().getThreadInfo(thread.threadId()))
         .filter(Objects::nonNull)
         .mapToLong(ThreadInfo::getWaitedCount)
         .sum();

@@ -172,16 +172,16 @@ final class SimLeader {
     }
 
     private WorkCommand mutated(WorkCommand.Builder command) {
-      if (world.mutant == Mutant.LATE_ACK_SETTLES_AT_ONCE) {
-        command.addAllAcked(command.getDoneList()).clearDone();
-      } else if (world.mutant == Mutant.LATE_ACK_IS_FORGOTTEN) {
-        command.clearDone();
-      } else if (world.mutant == Mutant.LEASES_AN_EVENT_TWICE) {
-        command.addAllLeases(List.copyOf(command.getLeasesList()));
-      } else if (world.mutant == Mutant.EVERY_LOST_LEASE_IS_A_FAILURE) {
-        for (var failed : command.getFailedBuilderList()) {
-          failed.getAttemptsBuilder().setFailures(failed.getAttempts().getExpiries());
+      switch (world.mutant) {
+        case LATE_ACK_SETTLES_AT_ONCE -> command.addAllAcked(command.getDoneList()).clearDone();
+        case LATE_ACK_IS_FORGOTTEN -> command.clearDone();
+        case LEASES_AN_EVENT_TWICE -> command.addAllLeases(List.copyOf(command.getLeasesList()));
+        case EVERY_LOST_LEASE_IS_A_FAILURE -> {
+          for (var failed : command.getFailedBuilderList()) {
+            failed.getAttemptsBuilder().setFailures(failed.getAttempts().getExpiries());
+          }
         }
+        case null, default -> {}
       }
       return command.build();
     }

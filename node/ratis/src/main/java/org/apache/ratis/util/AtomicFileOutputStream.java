@@ -72,8 +72,19 @@ public final class AtomicFileOutputStream extends FilterOutputStream {
   }
 
   @Override
+  public void write(int one) throws IOException {
+    write(new byte[] {(byte) one});
+  }
+
+  /** A failure aborts the stream. Otherwise closing it would put a part in the target's place. */
+  @Override
   public void write(byte[] bytes, int offset, int length) throws IOException {
-    out.write(bytes, offset, length);
+    try {
+      out.write(bytes, offset, length);
+    } catch (IOException e) {
+      abort();
+      throw e;
+    }
   }
 
   public boolean isClosed() {

@@ -57,9 +57,7 @@ final class RaftLogInspection {
    * Describes the damage; null if there is none. A torn last write is truncated and not reported.
    */
   @Nullable String fault() throws IOException {
-    if (!namesMembers()) {
-      return current + " has a damaged list of members";
-    }
+    deleteUnreadableMembers();
     List<SegmentFile> segments = SegmentFile.in(current);
     boolean begun = !durable.isNothing() || applied >= 0 || !segments.isEmpty();
     if (!begun) {
@@ -79,18 +77,25 @@ final class RaftLogInspection {
     return log(segments, term);
   }
 
-  /** Whether Ratis can read the saved members, if there are any. */
-  private boolean namesMembers() throws IOException {
-    Path members = current.resolve(RaftLogFiles.MEMBERS);
-    Path founders = current.resolve(RaftLogFiles.FOUNDERS);
-    try {
-      if (Files.exists(members)) {
-        return LogEntryProto.parseFrom(Files.readAllBytes(members)).hasConfigurationEntry();
+  /** Ratis would not start with such a file. The log or the next leader names the members again. */
+  private void deleteUnreadableMembers() throws IOException {
+    for (String name : List.of(RaftLogFiles.MEMBERS, RaftLogFiles.FOUNDERS)) {
+      Path file = current.resolve(name);
+      if (Files.exists(file) && !namesMembers(file)) {
+        LOG.warn("deleting a damaged list of members raftGroup={} file={}", group, name);
+        Files.delete(file);
       }
-      return !Files.exists(founders)
-          || RaftConfigurationProto.parseFrom(Files.readAllBytes(founders)).getPeersCount() > 0;
+    }
+  }
+
+  private static boolean namesMembers(Path file) throws IOException {
+    byte[] bytes = Files.readAllBytes(file);
+    try {
+      return file.endsWith(RaftLogFiles.MEMBERS)
+          ? LogEntryProto.parseFrom(bytes).hasConfigurationEntry()
+          : RaftConfigurationProto.parseFrom(bytes).getPeersCount() > 0;
     } catch (InvalidProtocolBufferException e) {
-      LOG.debug("the members in {} cannot be read", current, e);
+      LOG.debug("{} cannot be read", file, e);
       return false;
     }
   }

@@ -170,10 +170,18 @@ class DamagedLogTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 9})
-  void aTruncatedListOfMembersIsDetectedInsteadOfKeepingTheNodeDown(int bytes) throws Exception {
-    found(
-        after(true, file -> cut(file.resolveSibling(RaftLogFiles.MEMBERS), bytes)),
-        "damaged list of members");
+  void aTruncatedListOfMembersIsTakenFromTheLogInsteadOfKeepingTheNodeDown(int bytes)
+      throws Exception {
+    try (RaftNodes nodes = new RaftNodes(folder, 1)) {
+      nodes.count();
+      nodes.close(1);
+      cut(current().resolve(RaftLogFiles.MEMBERS), bytes);
+
+      assertThat(damaged(nodes)).isEmpty();
+
+      nodes.open(1, "aa");
+      assertThat(nodes.count()).isEqualTo(2);
+    }
   }
 
   @Test

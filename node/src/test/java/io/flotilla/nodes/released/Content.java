@@ -105,7 +105,7 @@ final class Content {
     String all = "topic: '" + topic + "' until_end: true start {kind: START_FROM_EARLIEST}";
     return user.stream(ConsumerServiceGrpc.getSubscribeMethod(), all).stream()
         .flatMap(response -> response.getEventsList().stream())
-        .sorted(Comparator.comparing(ReceivedEvent::getPartition)) // Keeps each one's order.
+        .sorted(Comparator.comparingInt(ReceivedEvent::getPartition)) // Keeps each one's order.
         .toList();
   }
 

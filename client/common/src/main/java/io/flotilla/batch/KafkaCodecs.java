@@ -9,11 +9,9 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.function.LongConsumer;
 import java.util.zip.GZIPInputStream;
-import net.jpountz.lz4.LZ4FrameInputStream;
 
 /**
  * Decompresses the records of a Kafka batch. Their size is not declared, so the array grows in
@@ -34,10 +32,6 @@ final class KafkaCodecs {
   private static final ByteString XERIAL = ByteString.fromHex("82534e4150505900");
 
   private static final int XERIAL_HEADER_BYTES = 16;
-  private static final ByteString LZ4_FRAME = ByteString.fromHex("04224d18");
-  private static final int LZ4_HEADER_BYTES = 7;
-  private static final int LZ4_CONTENT_SIZE = 0x08;
-  private static final int LZ4_BLOCK_CHECKSUMS = 0x10;
   private static final ByteString ZSTD_FRAME = ByteString.fromHex("28b52ffd");
   private static final int ZSTD_SINGLE_SEGMENT = 0x20;
 
@@ -122,22 +116,8 @@ final class KafkaCodecs {
   }
 
   private void lz4() throws IOException {
-    InputStream bytes = input.newInput();
-    require(input.startsWith(LZ4_FRAME), "they are no lz4 frame");
-    read(new LZ4FrameInputStream(bytes, true));
-    require(bytes.available() == 0, "bytes follow the lz4 frame");
-    requireNoEmptyBlock(input.asReadOnlyByteBuffer().slice().order(ByteOrder.LITTLE_ENDIAN));
-  }
-
-  /** Kafka's Java consumer takes an empty block for the end of the records, and fails. */
-  private static void requireNoEmptyBlock(ByteBuffer validFrame) throws IOException {
-    int flags = validFrame.get(LZ4_FRAME.size());
-    int checksumBytes = (flags & LZ4_BLOCK_CHECKSUMS) == 0 ? 0 : Integer.BYTES;
-    int at = LZ4_HEADER_BYTES + ((flags & LZ4_CONTENT_SIZE) == 0 ? 0 : Long.BYTES);
-    for (int block; ((block = validFrame.getInt(at)) & Integer.MAX_VALUE) != 0; ) {
-      require(block != 1, "an lz4 block is empty"); // Compressed, and only a token.
-      at += Integer.BYTES + (block & Integer.MAX_VALUE) + checksumBytes;
-    }
+    require(input.startsWith(Lz4Frame.MAGIC), "they are no lz4 frame");
+    read(Lz4Frame.open(input, true));
   }
 
   private void snappy() throws IOException {

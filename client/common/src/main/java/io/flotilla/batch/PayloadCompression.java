@@ -12,7 +12,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import net.jpountz.lz4.LZ4FrameInputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
 
 /**
@@ -107,8 +106,7 @@ final class PayloadCompression {
 
   private static ByteString openLz4(ByteString payload, int declared) {
     byte[] plain = new byte[declared];
-    try (InputStream bytes = payload.newInput();
-        LZ4FrameInputStream in = new LZ4FrameInputStream(bytes, true)) {
+    try (InputStream in = Lz4Frame.open(payload, false)) {
       int found = in.readNBytes(plain, 0, declared);
       if (found != declared) {
         throw BadBatchException.corrupt(
@@ -117,9 +115,6 @@ final class PayloadCompression {
       if (in.read() != -1) {
         throw BadBatchException.corrupt(
             "lz4 frame decompresses to more than the declared " + declared + " bytes");
-      }
-      if (bytes.available() > 0) {
-        throw BadBatchException.corrupt(bytes.available() + " bytes follow the lz4 frame");
       }
     } catch (BadBatchException rejection) {
       throw rejection;

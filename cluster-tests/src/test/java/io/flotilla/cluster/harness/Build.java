@@ -2,6 +2,7 @@ package io.flotilla.cluster.harness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Iterables;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -50,7 +51,16 @@ public final class Build {
         "--sun-misc-unsafe-memory-access=allow",
         "-Djdk.util.jar.version=21",
         "-Xlog:aot=off",
-        "-XX:AOTCache=" + prepare().resolve("node-" + Runtime.version() + ".aot"));
+        "-XX:AOTCache=" + nodeCache());
+  }
+
+  /** The cache that the start script has made for this Java. */
+  public static Path nodeCache() {
+    try (var caches = Files.newDirectoryStream(prepare(), "node-" + Runtime.version() + "-*.aot")) {
+      return Iterables.getOnlyElement(caches);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** The same class path as in the start script, which the ahead-of-time caches require. */

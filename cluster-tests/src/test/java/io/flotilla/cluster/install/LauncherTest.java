@@ -45,6 +45,12 @@ class LauncherTest {
   }
 
   @Test
+  void aCommandStartsThoughTheMachineSetsClassDataSharing() {
+    Build.prepare();
+    assertPrintsVersion("JAVA_TOOL_OPTIONS=-Xshare:off \"$0\" --version");
+  }
+
+  @Test
   void anOlderJavaGetsOneLine() {
     String java17 = System.getProperty("flotilla.java17", "");
     assumeFalse(java17.isEmpty(), "set flotilla.java17 to the home of a JDK 17");
@@ -84,7 +90,7 @@ class LauncherTest {
 
     assertThat(result.exitCode()).as(result.output()).isZero();
     assertThat(result.output()).doesNotContain("WARNING:", "VM warning", "[warning]", "[error");
-    assertThat(Build.prepare().resolve("node-" + Runtime.version() + ".aot")).exists();
+    assertThat(Build.nodeCache()).exists();
   }
 
   private void assertPrintsVersion(String lines) {

@@ -1,7 +1,5 @@
 package io.flotilla.cli.local;
 
-import java.io.File;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -32,17 +30,11 @@ final class NodeJvm {
       command.addAll(Arrays.asList(extra.split("\\s+")));
     }
     String classPath = System.getProperty("java.class.path");
-    Path cache = cache(classPath);
-    if (Files.exists(cache)) {
+    String cache = System.getProperty("flotilla.node-cache"); // Set by the start script.
+    if (cache != null) {
       command.add("-XX:AOTCache=" + cache);
     }
     command.addAll(List.of("-cp", classPath, server.mainClass(), "--config", config.toString()));
     return command;
-  }
-
-  /** The ahead-of-time cache next to our jar. The start script creates one for each Java build. */
-  private static Path cache(String classPath) {
-    Path first = Path.of(classPath.split(File.pathSeparator, 2)[0]);
-    return first.resolveSibling("node-" + Runtime.version() + ".aot");
   }
 }

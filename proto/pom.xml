@@ -53,6 +53,23 @@
           </execution>
         </executions>
       </plugin>
+      <!-- Compiled against a newer protobuf, the code would call overloads that the oldest one lacks. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <phase>generate-sources</phase>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <configuration>
+              <artifact>com.google.protobuf:protobuf-java:${protobuf.oldest}</artifact>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
@@ -61,7 +78,10 @@
           <compilerId>eclipse</compilerId>
           <!-- Generated code is not linted. -->
           <showWarnings>false</showWarnings>
-          <compilerArgs combine.self="override"/>
+          <compilerArgs combine.self="override">
+            <arg>-classpath</arg>
+            <arg>${project.build.directory}/protobuf-java-${protobuf.oldest}.jar</arg>
+          </compilerArgs>
           <annotationProcessorPaths combine.self="override"/>
           <proc>none</proc>
         </configuration>

@@ -24,6 +24,9 @@ import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.propagation.ContextPropagators;
 import io.opentelemetry.sdk.OpenTelemetrySdk;
+import io.opentelemetry.sdk.trace.SdkTracerProvider;
+import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
+import io.opentelemetry.sdk.trace.export.SpanExporter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -208,8 +211,11 @@ class RecipesTest {
 
   @Test
   void tracing(FlotillaClient client, @Group GroupHandle group) {
+    // Without a processor, the SDK creates no spans.
+    var discard = SimpleSpanProcessor.create(SpanExporter.composite());
     OpenTelemetry openTelemetry =
         OpenTelemetrySdk.builder()
+            .setTracerProvider(SdkTracerProvider.builder().addSpanProcessor(discard).build())
             .setPropagators(ContextPropagators.create(W3CTraceContextPropagator.getInstance()))
             .build();
     // --8<-- [start:tracing]

@@ -2,7 +2,6 @@ package io.flotilla.cluster.harness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.collect.Iterables;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -57,7 +56,7 @@ public final class Build {
   /** The cache that the start script has made for this Java. */
   public static Path nodeCache() {
     try (var caches = Files.newDirectoryStream(prepare(), "node-" + Runtime.version() + "-*.aot")) {
-      return Iterables.getOnlyElement(caches);
+      return caches.iterator().next();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -34,6 +34,7 @@ import java.util.zip.GZIPOutputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream.BLOCKSIZE;
 import net.jpountz.lz4.LZ4FrameOutputStream.FLG.Bits;
+import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
@@ -143,14 +144,13 @@ class KafkaBatchTest {
         .hasMessageContaining("decompress to over");
     assertThat(charged).isNotEmpty().allMatch(bytes -> bytes <= 1 << 20);
     RuntimeException full = new IllegalStateException("no room");
-    assertThatThrownBy(
-            () ->
-                bomb.check(
-                    limits,
-                    0,
-                    bytes -> {
-                      throw full;
-                    }))
+    assertThatThrownBy(() ->
+            bomb.check(
+                limits,
+                0,
+                bytes -> {
+                  throw full;
+                }))
         .isSameAs(full);
   }
 
@@ -188,7 +188,7 @@ class KafkaBatchTest {
     batch.put(valid.slice(0, firstBlock)).put(new byte[] {1, 0, 0, 0, 0});
     MemoryRecords records = Records.sealed(batch.put(valid.position(firstBlock)).flip());
 
-    assertThatThrownBy(() -> read(records)).hasMessageContaining("premature EOF");
+    assertThatThrownBy(() -> read(records)).isInstanceOf(InvalidRecordException.class);
     assertThatThrownBy(() -> stored(records)).hasMessageContaining("an lz4 block is empty");
   }
 

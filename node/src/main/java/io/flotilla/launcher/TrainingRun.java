@@ -1,5 +1,8 @@
 package io.flotilla.launcher;
 
+import com.google.common.collect.Lists;
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
 import io.flotilla.ca.ClusterFile;
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
@@ -21,17 +24,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * The training run for a node's ahead-of-time cache, which halves the CPU time of startup. It
@@ -46,7 +47,7 @@ public final class TrainingRun {
   private static final String TOPIC = "first";
 
   /** A timeout, so that the training run cannot hang. */
-  private static final long SECONDS_MAX = 60;
+  private static final long SECONDS_MAX = 180;
 
   private TrainingRun() {}
 
@@ -73,7 +74,7 @@ public final class TrainingRun {
       first.warmUp();
       askOnce(config.http().port());
     } finally {
-      delete(folder);
+      MoreFiles.deleteRecursively(folder, RecursiveDeleteOption.ALLOW_INSECURE);
     }
     // Exit without waiting for library threads.
     System.exit(0);
@@ -105,18 +106,18 @@ public final class TrainingRun {
   /** Starts the nodes concurrently, because bootstrap members wait for each other. */
   private static void startTogether(List<FlotillaNode> nodes)
       throws InterruptedException, ExecutionException {
-    List<FutureTask<FlotillaNode>> starts = new ArrayList<>();
-    for (FlotillaNode node : nodes) {
-      FutureTask<FlotillaNode> start =
-          new FutureTask<>(() -> {
-            node.start();
-            return node;
-          });
-      starts.add(start);
-      new Thread(start, "flotilla-start").start();
-    }
-    for (FutureTask<FlotillaNode> start : starts) {
-      start.get();
+    List<Callable<Void>> starts =
+        Lists.transform(
+            nodes,
+            node ->
+                () -> {
+                  node.start();
+                  return null;
+                });
+    try (var threads = Executors.newCachedThreadPool()) {
+      for (var start : threads.invokeAll(starts)) {
+        start.get();
+      }
     }
   }
 
@@ -151,16 +152,6 @@ public final class TrainingRun {
           .getOutputStream()
           .write("GET /ready HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
       socket.getInputStream().readAllBytes();
-    }
-  }
-
-  private static void delete(Path folder) throws IOException {
-    List<Path> all;
-    try (Stream<Path> paths = Files.walk(folder)) {
-      all = paths.sorted(Comparator.reverseOrder()).toList();
-    }
-    for (Path path : all) {
-      Files.deleteIfExists(path);
     }
   }
 }

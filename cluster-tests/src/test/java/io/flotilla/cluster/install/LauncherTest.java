@@ -82,14 +82,16 @@ class LauncherTest {
             """
             export FLOTILLA_JAVA_OPTS='-XX:AOTMode=on -Xlog:aot*=warning'
             "$0" node --config node.yaml >log 2>&1 &
-            trap 'kill $!; wait; cat log' EXIT
+            trap 'kill $! || true; wait; cat log' EXIT
             export JAVA_TOOL_OPTIONS=-XX:AOTMode=on
-            "$0" publish t --create --value x --timeout 2m -s 127.0.0.1:%d
+            "$0" cluster health --wait --timeout 2m -s 127.0.0.1:%d
             """
                 .formatted(ports.get(0)));
 
     assertThat(result.exitCode()).as(result.output()).isZero();
-    assertThat(result.output()).doesNotContain("WARNING:", "VM warning", "[warning]", "[error");
+    assertThat(result.output())
+        .contains("settings from node.yaml")
+        .doesNotContain("WARNING:", "VM warning", "[warning]", "[error");
     assertThat(Build.nodeCache()).exists();
   }
 

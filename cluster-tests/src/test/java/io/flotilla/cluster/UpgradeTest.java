@@ -294,7 +294,8 @@ class UpgradeTest {
   void theLastReleaseIsUpgradedInTurnAndKeepsItsEventsCommitsAndClients() throws Exception {
     assumeSet(RELEASED, "the upgrade from the last release; see .ci/last-release");
     String url = folder.resolve("backup").toString();
-    List<String> released = List.of("-cp", releasedClassPath());
+    // Java would take this build's classes from its cache, despite the other class path.
+    List<String> released = List.of("-XX:AOTMode=off", "-cp", releasedClassPath());
     String readNext = "subscribe letters --group post --from earliest --max 1";
     try (TestCluster cluster =
         TestCluster.of(3).withKafka().withJava(List.of("@" + install(released))).start()) {

@@ -164,11 +164,7 @@ public final class NodeProcess {
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-Xmx384m", "-XX:ActiveProcessorCount=2"));
     command.addAll(List.of("-XX:+ExitOnOutOfMemoryError", "-XX:-HeapDumpOnOutOfMemoryError"));
-    // Java may take classes from the cache even if the class path has others.
-    boolean otherClasses = launch.javaOptions().contains("-cp");
-    Build.cacheFlags().stream()
-        .filter(flag -> !otherClasses || !flag.startsWith("-XX:AOTCache"))
-        .forEach(command::add);
+    command.addAll(Build.cacheFlags());
     command.addAll(JAVA_OPTS);
     command.addAll(Coverage.AGENT);
     command.addAll(List.of("-cp", Build.classPath()));

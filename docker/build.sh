@@ -91,8 +91,8 @@ digest() {
 only_this_platform() {
   local jar ours
   case $(uname -m) in
-    aarch64 | arm64) ours='linux-aarch64\.so$|linux_aarch_64\.so$|epoll_aarch_64\.so$|(^|/)linux/aarch64/' ;;
-    *) ours='linux64\.so$|linux_x86_64\.so$|epoll_x86_64\.so$|(^|/)linux/amd64/' ;;
+    aarch64 | arm64) ours='linux-aarch64\.so$|linux_aarch_64\.so$|epoll_aarch_64\.so$|(^|/)linux[/-]aarch64/' ;;
+    *) ours='linux64\.so$|linux_x86_64\.so$|epoll_x86_64\.so$|(^|/)linux[/-]amd64/' ;;
   esac
   for jar in "$@"; do
     # No grep -q: it exits at the first match, so unzip would get SIGPIPE and the pipeline would fail.

@@ -70,14 +70,13 @@ class StagingTest {
     }
     String processor = System.getProperty("os.arch");
     assertThat(libraries)
-        .as("RocksDB, zstd, lz4, and what Netty has twice: TLS and epoll")
-        .hasSize(7)
+        .as("RocksDB, zstd, lz4, six of aircompressor, and what Netty has twice: TLS and epoll")
+        .hasSize(13)
         .noneMatch(name -> name.contains("musl") || name.contains("osx") || name.contains("win"))
-        .allMatch(
-            name ->
-                processor.equals("aarch64")
-                    ? name.contains("aarch")
-                    : name.matches(".*(linux64|x86_64|amd64).*"));
+        .allMatch(name ->
+            processor.equals("aarch64")
+                ? name.contains("aarch")
+                : name.matches(".*(linux64|x86_64|amd64).*"));
   }
 
   private static List<String> names(Path jar) throws IOException {

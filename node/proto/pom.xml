@@ -62,7 +62,11 @@
           <compilerId>eclipse</compilerId>
           <!-- Generated code is not linted. -->
           <showWarnings>false</showWarnings>
-          <compilerArgs combine.self="override"/>
+          <!-- The oldest protobuf, as in the module proto, which fetches it. flotilla-testing runs this code on an application's. -->
+          <compilerArgs combine.self="override">
+            <arg>-classpath</arg>
+            <arg>${project.basedir}/../../proto/target/protobuf-java-${protobuf.oldest}.jar</arg>
+          </compilerArgs>
           <annotationProcessorPaths combine.self="override"/>
           <proc>none</proc>
         </configuration>

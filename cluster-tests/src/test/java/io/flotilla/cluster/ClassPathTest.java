@@ -90,7 +90,9 @@ class ClassPathTest {
   }
 
   private static void publishAndRead(String classPath) {
-    try (TestCluster cluster = TestCluster.of(1).withJava(List.of("-cp", classPath)).start()) {
+    // Java would take the classes from its cache, despite the other class path.
+    List<String> java = List.of("-XX:AOTMode=off", "-cp", classPath);
+    try (TestCluster cluster = TestCluster.of(1).withJava(java).start()) {
       cluster.createTopic("orders", 1);
       long seed = Seeds.next("ClassPathTest");
       try (Workload workload = Workload.start(cluster.servers(), "orders", 1, seed)) {

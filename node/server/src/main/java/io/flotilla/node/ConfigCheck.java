@@ -72,9 +72,11 @@ public final class ConfigCheck {
     try {
       loaded = ConfigLoader.read(file, environment);
       new NodeSecurity(loaded.config()).close(); // Reads the certificates.
-
+      new DataFolder(loaded.config().dir()).requireKnownFormat();
     } catch (ConfigException e) {
       return new Unusable(e.faults());
+    } catch (IllegalStateException e) {
+      return new Unusable(List.of(String.valueOf(e.getMessage())));
     }
     NodeConfig config = loaded.config();
     MemoryPlan memory = MemoryPlan.of(config, MachineMemory.measure());

@@ -7,6 +7,7 @@ import com.google.common.hash.Hashing;
 import io.flotilla.cli.Main;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.launcher.NodeMain;
+import io.flotilla.node.ConfigCheck;
 import io.flotilla.node.FlotillaNode;
 import io.flotilla.node.config.ConfigLoader;
 import io.flotilla.node.config.FreePorts;
@@ -81,6 +82,14 @@ class UnknownFormatTest {
         (what, cause) -> {
           throw new AssertionError(what, cause);
         });
+  }
+
+  @Test
+  void theCheckOfTheSettingsNamesTheFormat() throws IOException {
+    raiseTheFormat();
+    Path empty = Files.createFile(folder.resolve("node.yaml"));
+
+    assertThat(ConfigCheck.check(empty, settings())).contains("faults", REFUSAL);
   }
 
   /** Without a usable temporary folder, a node would unpack its libraries into the data folder. */

@@ -8,11 +8,12 @@
   <version>1</version>
   <packaging>pom</packaging>
 
+  <!-- connect-mirror 4.4.0 needs connect-mirror-client 4.4.0, which could not be downloaded. -->
   <dependencies>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>connect-mirror</artifactId>
-      <version>4.4.0</version>
+      <version>4.3.2</version>
     </dependency>
   </dependencies>
 </project>

@@ -37,7 +37,7 @@ final class Programs implements BeforeEachCallback, AfterEachCallback {
       Map.ofEntries(
           Map.entry("kafka-storage.sh", "kafka.tools.StorageTool"),
           Map.entry("kafka-server-start.sh", "kafka.Kafka"),
-          Map.entry("kafka-configs.sh", "kafka.admin.ConfigCommand"),
+          Map.entry("kafka-configs.sh", "org.apache.kafka.tools.ConfigCommand"),
           Map.entry("kafka-topics.sh", "org.apache.kafka.tools.TopicCommand"),
           Map.entry("kafka-features.sh", "org.apache.kafka.tools.FeatureCommand"),
           Map.entry("kafka-metadata-quorum.sh", "org.apache.kafka.tools.MetadataQuorumCommand"),

@@ -93,14 +93,19 @@ record OtherClient(
         "./sarama");
   }
 
+  /** The logins of Kafka 2 call Subject.getSubject, which Java 25 no longer supports. */
   static OtherClient java(String version) {
+    String home = System.getProperty(version.startsWith("2.") ? "flotilla.java17" : "java.home");
+    String bin = "'" + home + "'/bin/";
     return new OtherClient(
         "java-" + version,
         ALL,
         Transactions.READS_AND_WRITES,
-        "command -v mvn",
+        "command -v mvn && test -x " + bin + "javac",
         Program.fetch("node/src/test/kafka-clients/pom.xml -Dkafka.version=" + version)
-            + "; \"$JAVA_HOME/bin/javac\" -cp 'lib/*' WithJava.java",
-        "\"$JAVA_HOME/bin/java\" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp '.:lib/*' WithJava");
+            + "; "
+            + bin
+            + "javac -cp 'lib/*' WithJava.java",
+        bin + "java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp '.:lib/*' WithJava");
   }
 }

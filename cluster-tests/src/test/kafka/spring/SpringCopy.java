@@ -34,7 +34,8 @@ public class SpringCopy {
     values.forEach(value -> template().send("spring-out", value, value));
     if (++calls % 5 == 0) {
       template().flush();
-      throw new IllegalStateException("a planned rollback");
+      System.out.println("a planned rollback"); // Spring does not log the exception.
+      throw new IllegalStateException("planned");
     }
   }
 

@@ -147,11 +147,6 @@ public final class MemberSession {
     return JoinChecks.isPermitted(group, member.getTopicsList(), caller);
   }
 
-  /** Whether it is for a new membership, which has not begun yet. */
-  public boolean isFresh() {
-    return fresh;
-  }
-
   /**
    * Where a group begins without a committed offset. A claim can be late, for example in an offline
    * or denied topic. It must skip no events.
@@ -356,12 +351,11 @@ public final class MemberSession {
     }
 
     private void run(Runnable task) {
-      serial.execute(
-          () -> {
-            if (number == streams && !closed) {
-              task.run();
-            }
-          });
+      serial.execute(() -> {
+        if (number == streams && !closed) {
+          task.run();
+        }
+      });
     }
 
     @Override
@@ -376,12 +370,10 @@ public final class MemberSession {
 
     @Override
     public void onCompleted() {
-      run(
-          () ->
-              lost(
-                  new FlotillaException(
-                      ErrorReason.ERROR_REASON_SHUTTING_DOWN,
-                      "the coordinator ended the session")));
+      run(() ->
+          lost(
+              new FlotillaException(
+                  ErrorReason.ERROR_REASON_SHUTTING_DOWN, "the coordinator ended the session")));
     }
   }
 }

@@ -30,6 +30,8 @@ public final class EventFilter implements Predicate<ReceivedEvent> {
   static final JsonMapper JSON =
       JsonMapper.builder(
               JsonFactory.builder()
+                  // The table of names would keep what users choose, until the heap is full.
+                  .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
                   .streamReadConstraints(
                       StreamReadConstraints.builder().maxNestingDepth(DEPTH_MAX).build())
                   .streamWriteConstraints(

@@ -39,6 +39,15 @@ final class EventFilterTest {
         .test(event("customer-7", value));
   }
 
+  @Test
+  void theParserKeepsNoNameForTheNextEvent() {
+    byte[] value = ORDER.getBytes(StandardCharsets.UTF_8);
+    String first = EventFilter.JSON.readTree(value).propertyNames().iterator().next();
+    String second = EventFilter.JSON.readTree(value).propertyNames().iterator().next();
+
+    assertThat(first).isEqualTo(second).isNotSameAs(second);
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -1,5 +1,6 @@
 package io.flotilla.console.web;
 
+import com.google.common.base.Utf8;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
@@ -94,7 +95,10 @@ public final class OriginCheck {
     return object(body);
   }
 
-  private static JsonNode object(byte[] body) {
+  static JsonNode object(byte[] body) {
+    if (!Utf8.isWellFormed(body)) { // The parser would replace such bytes.
+      throw Rejection.badRequest("an action must be a JSON object in UTF-8");
+    }
     try {
       JsonNode json = Responses.JSON.readTree(body);
       if (json.isObject()) {

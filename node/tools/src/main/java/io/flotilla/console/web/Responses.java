@@ -24,6 +24,8 @@ public final class Responses {
   static final JsonMapper JSON =
       JsonMapper.builder(
               JsonFactory.builder()
+                  // The table of names would keep what users choose, until the heap is full.
+                  .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
                   .streamReadConstraints(
                       StreamReadConstraints.builder().maxTokenCount(TOKENS_MAX).build())
                   .build())

@@ -55,6 +55,12 @@ final class GzipInput extends GZIPInputStream {
       super(raw);
     }
 
+    /** Some updates of Java stop after a member if a pipe is empty (JDK-8381670). */
+    @Override
+    public int available() {
+      return 1;
+    }
+
     @Override
     public int read() throws IOException {
       byte[] one = new byte[1];

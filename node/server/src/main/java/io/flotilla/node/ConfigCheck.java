@@ -10,10 +10,11 @@ import io.flotilla.node.config.MemoryPlan.Machine;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.text.DisplayFormat;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -72,14 +73,18 @@ public final class ConfigCheck {
     try {
       loaded = ConfigLoader.read(file, environment);
       new NodeSecurity(loaded.config()).close(); // Reads the certificates.
-      new DataFolder(loaded.config().dir()).requireKnownFormat();
     } catch (ConfigException e) {
       return new Unusable(e.faults());
-    } catch (IllegalStateException e) {
-      return new Unusable(List.of(String.valueOf(e.getMessage())));
     }
     NodeConfig config = loaded.config();
     MemoryPlan memory = MemoryPlan.of(config, MachineMemory.measure());
+    List<String> warnings = new ArrayList<>(loaded.warnings());
+    warnings.addAll(memory.warnings(config));
+    try {
+      new DataFolder(config.dir()).requireKnownFormat();
+    } catch (IllegalStateException | UncheckedIOException e) {
+      warnings.add(String.valueOf(e.getMessage())); // A fault would keep a pod from its repair.
+    }
     return new Usable(
         config.id(),
         config.dir().toString(),
@@ -88,7 +93,7 @@ public final class ConfigCheck {
         kafka(config),
         loaded.given(),
         Memory.of(memory),
-        Stream.concat(loaded.warnings().stream(), memory.warnings(config).stream()).toList());
+        warnings);
   }
 
   /** The advertised Kafka addresses. A node that joins may learn its id and host only then. */

@@ -89,7 +89,7 @@ class UnknownFormatTest {
     raiseTheFormat();
     Path empty = Files.createFile(folder.resolve("node.yaml"));
 
-    assertThat(ConfigCheck.check(empty, settings())).contains("faults", REFUSAL);
+    assertThat(ConfigCheck.check(empty, settings())).containsSubsequence("warnings", REFUSAL);
   }
 
   /** Without a usable temporary folder, a node would unpack its libraries into the data folder. */

@@ -90,7 +90,6 @@ public final class NodeMain {
       ConfigLoader.Loaded loaded = ConfigLoader.read(file, environment);
       // These settings apply until the next start, even if the file changes.
       LOG.info("settings from {}: {}", file == null ? "the environment" : file, loaded.given());
-      loaded.warnings().forEach(LOG::warn);
       new DataFolder(loaded.config().dir()).requireKnownFormat();
       chooseNettyFolder(loaded.config().dir());
       ClusterFileFetch.ifMissing(loaded.config(), environment);

@@ -78,8 +78,7 @@ public final class ConfigCheck {
     }
     NodeConfig config = loaded.config();
     MemoryPlan memory = MemoryPlan.of(config, MachineMemory.measure());
-    List<String> warnings = new ArrayList<>(loaded.warnings());
-    warnings.addAll(memory.warnings(config));
+    List<String> warnings = new ArrayList<>(memory.warnings(config));
     try {
       new DataFolder(config.dir()).requireKnownFormat();
     } catch (IllegalStateException | UncheckedIOException e) {

@@ -121,14 +121,11 @@ final class ExplainErrorCommand extends Action<List<ExplainErrorCommand.Row>> {
     return all.stream()
         .filter(row -> row.reason().equals(shortName))
         .findFirst()
-        .orElseThrow(
-            () ->
-                CliException.usage(
-                    "cannot explain \"" + reason + "\"",
-                    "no error has this reason",
-                    reason.equals("partition") // Version 0.1.0 had such a command.
-                        ? "use flotilla doctor --partition TOPIC-PARTITION"
-                        : "see all: flotilla explain error; more: flotilla explain --help"));
+        .orElseThrow(() ->
+            CliException.usage(
+                "cannot explain \"" + reason + "\"",
+                "no error has this reason",
+                "see all: flotilla explain error; more: flotilla explain --help"));
   }
 
   private static List<Row> all() {

@@ -61,8 +61,6 @@ final class ExplainErrorCommandTest {
         .contains("Usage: flotilla explain", "partition", "group");
     assertThat(CommandLineRun.of("doctor", "--partition", "orders").err())
         .contains("\"orders\" is not TOPIC-PARTITION");
-    assertThat(CommandLineRun.of("explain", "partition", "orders-2").err())
-        .contains("flotilla doctor --partition");
   }
 
   @Test

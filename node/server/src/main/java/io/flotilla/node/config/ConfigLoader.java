@@ -33,9 +33,8 @@ public final class ConfigLoader {
    * The loaded configuration.
    *
    * @param given the settings that are not left at their defaults, in the order of the settings
-   * @param warnings about settings that are ignored
    */
-  public record Loaded(NodeConfig config, List<Given> given, List<String> warnings) {}
+  public record Loaded(NodeConfig config, List<Given> given) {}
 
   /** An explicitly set value and its source: {@code line 3}, or the name of the variable. */
   public record Given(String key, String value, String origin) {
@@ -72,7 +71,7 @@ public final class ConfigLoader {
     if (!faults.isEmpty()) {
       throw new ConfigException(file == null ? "the environment" : file.toString(), faults);
     }
-    return new Loaded(config, settings.given(), settings.warnings());
+    return new Loaded(config, settings.given());
   }
 
   private static NodeConfig node(SettingsReader s) {
@@ -221,9 +220,6 @@ public final class ConfigLoader {
   }
 
   private static PartitionConfig partitions(SettingsReader s, Path dir) {
-    for (String key : List.of("partitions.node-in-flight-bytes-max", "partitions.tail-cache")) {
-      s.removed(key, "the size follows from the heap (-Xmx)");
-    }
     return new PartitionConfig(
         s.size("partitions.in-flight-bytes-max", 16L << 20),
         /* nodeInFlightBytesMax= */ Long.MAX_VALUE,

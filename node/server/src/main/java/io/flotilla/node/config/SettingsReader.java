@@ -47,16 +47,14 @@ final class SettingsReader {
   private final Map<String, String> environment;
   private final Set<String> known = new LinkedHashSet<>();
   private final List<String> faults = new ArrayList<>();
-  private final Map<String, String> removed = new TreeMap<>(); // key → warning
 
   SettingsReader(ConfigFile file, Map<String, String> environment) {
     this.file = file;
     this.environment = new TreeMap<>(environment);
     this.environment
         .entrySet()
-        .removeIf(
-            each ->
-                each.getValue().isBlank() || OF_A_SERVICE.matcher(String.valueOf(each)).matches());
+        .removeIf(each ->
+            each.getValue().isBlank() || OF_A_SERVICE.matcher(String.valueOf(each)).matches());
   }
 
   static String environmentName(String key) {
@@ -216,18 +214,6 @@ final class SettingsReader {
     return value.isEmpty() ? List.of() : List.of(value.split("\\s*,\\s*"));
   }
 
-  /** Ignores a key of an earlier release, so that a node that sets it still starts. */
-  void removed(String key, String why) {
-    if (!origin(key).isEmpty()) {
-      removed.put(key, "%s is ignored: %s; remove it (%s)".formatted(key, why, origin(key)));
-      environment.remove(environmentName(key));
-    }
-  }
-
-  List<String> warnings() {
-    return List.copyOf(removed.values());
-  }
-
   void fault(String fault) {
     faults.add(fault);
   }
@@ -237,7 +223,7 @@ final class SettingsReader {
     List<String> all = new ArrayList<>(file.faults());
     all.addAll(located(faults));
     for (String key : file.keys()) {
-      if (!known.contains(key) && !removed.containsKey(key)) {
+      if (!known.contains(key)) {
         all.add(
             "%s is not a setting; did you mean %s? (%s)"
                 .formatted(key, Similar.nearest(key, known), file.origin(key)));

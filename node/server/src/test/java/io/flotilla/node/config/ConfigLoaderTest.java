@@ -414,29 +414,4 @@ class ConfigLoaderTest {
         .hasMessageContaining("security.cluster-file has the content of a PEM file")
         .hasMessageNotContaining("MIGH");
   }
-
-  @Test
-  void settingsOfAnEarlierReleaseOnlyWarn() throws IOException {
-    Path file =
-        Files.writeString(
-            folder.resolve("old.yaml"),
-            """
-            partitions.tail-cache: 1GiB
-            node: {id: 1, dir: data}
-            cluster.nodes: ["1@localhost:9095:9097"]
-            security.mode: none
-            """);
-
-    var loaded =
-        ConfigLoader.read(file, Map.of("FLOTILLA_PARTITIONS_NODE_IN_FLIGHT_BYTES_MAX", "1GiB"));
-
-    assertThat(loaded.config().partitions()).isEqualTo(PartitionConfig.defaults());
-    assertThat(loaded.warnings())
-        .satisfiesExactly(
-            one -> assertThat(one).startsWith("partitions.node-in-flight-bytes-max is ignored"),
-            one ->
-                assertThat(one)
-                    .startsWith("partitions.tail-cache is ignored")
-                    .endsWith("(line 1)"));
-  }
 }

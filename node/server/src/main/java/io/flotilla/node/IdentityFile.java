@@ -159,6 +159,9 @@ final class IdentityFile {
     } catch (JacksonException e) {
       throw damaged(e);
     }
+    if (fields == null) {
+      throw new IllegalStateException(file + " is damaged: it holds only null");
+    }
     JsonNode format = fields.path("format");
     if (!format.isMissingNode() && !(format.isInt() && format.intValue() == FORMAT)) {
       throw new IllegalStateException(

@@ -92,6 +92,15 @@ class UnknownFormatTest {
     assertThat(ConfigCheck.check(empty, settings())).containsSubsequence("warnings", REFUSAL);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"null", "[]", "{", ""})
+  void theCheckOfTheSettingsNamesADamagedIdentity(String content) throws IOException {
+    Files.writeString(data.resolve("identity.json"), content);
+    Path empty = Files.createFile(folder.resolve("node.yaml"));
+
+    assertThat(ConfigCheck.check(empty, settings())).containsSubsequence("warnings", "is damaged");
+  }
+
   /** Without a usable temporary folder, a node would unpack its libraries into the data folder. */
   @Test
   void aNodeEndsAlsoIfAResetWasRequested() throws Exception {

@@ -69,8 +69,12 @@ record NodeCommands(MetadataState state) {
     state.raiseRevision(batch);
   }
 
-  void noteStart(long timeMs, WriteBatch batch) {
-    if (timeMs > state.counters().getNodeStartUnixMs()) {
+  /** A clock that went back must not hide a start: others repeat what the node has forgotten. */
+  void noteStart(long clockMs, WriteBatch batch) {
+    long lastMs = state.counters().getNodeStartUnixMs();
+    boolean rises = state.featureLevel() >= FeatureLevel.SAFE_DEFAULTS;
+    long timeMs = rises ? Math.max(clockMs, lastMs + 1) : clockMs;
+    if (timeMs > lastMs) {
       state.setCounters(state.counters().toBuilder().setNodeStartUnixMs(timeMs).build(), batch);
       state.raiseRevision(batch);
     }

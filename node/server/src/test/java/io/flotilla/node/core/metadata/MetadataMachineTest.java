@@ -52,6 +52,20 @@ class MetadataMachineTest {
   }
 
   @Test
+  void aStartShowsEvenIfTheClockHasNotAdvanced() {
+    MetadataCommand.Builder first = register(1, "x");
+    first.getRegisterNodeBuilder().setFeatureLevel(4);
+    done(first);
+    MetadataCommand.Builder start = MetadataCommand.newBuilder();
+    start.getNoteNodeStartBuilder();
+
+    for (int starts = 0; starts < 2; starts++) {
+      done(start);
+      assertThat(metadata.image().nodeStartUnixMs()).isEqualTo(Metadata.TIME_MS + starts);
+    }
+  }
+
+  @Test
   void aRegisteredNodeIsInTheImage() {
     done(register(2, "x"));
     NodeInfo node = metadata.image().node(2);

@@ -164,6 +164,25 @@ public final class Partition {
     return result;
   }
 
+  /** See {@link LogReader#repeated}. It sees all batches that were proposed before the call. */
+  public CompletableFuture<Optional<Appended>> repeated(
+      AppendBatch numbers, int events, Executor executor) {
+    return log.barrier()
+        .exceptionallyCompose(fault -> notLeader())
+        .thenApplyAsync(
+            applied -> {
+              AppendOutcome stored = reader.repeated(numbers, events);
+              requireOpen();
+              return Optional.ofNullable(stored).map(Partition::appended);
+            },
+            executor);
+  }
+
+  private static Appended appended(AppendOutcome outcome) {
+    return new Appended(
+        outcome.getFirstOffset(), outcome.getAppendTimeUnixMs(), outcome.getDuplicate());
+  }
+
   /** Whether a restore or a deletion keeps clients out. */
   public TopicGate gate() {
     return gate;
@@ -190,9 +209,7 @@ public final class Partition {
         EventBatch content = batch.getBatch();
         traffic.published(content.getEventCount(), content.getPayload().size(), nanos);
       }
-      result.complete(
-          new Appended(
-              outcome.getFirstOffset(), outcome.getAppendTimeUnixMs(), outcome.getDuplicate()));
+      result.complete(appended(outcome));
     }
   }
 

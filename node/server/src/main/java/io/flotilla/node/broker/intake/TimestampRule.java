@@ -8,9 +8,8 @@ import io.flotilla.node.model.KafkaRefusal;
 import io.flotilla.proto.types.v1.Event;
 
 /**
- * Kafka's limits for the distance of a record's timestamp from the leader's clock. They do not
- * apply to gRPC producers: a retry could be rejected although its first attempt was appended, and a
- * stub would then use its sequence again.
+ * Kafka's limits for the distance of a record's timestamp from the leader's clock. They are
+ * settings of Kafka's protocol, and do not apply to gRPC producers.
  */
 final class TimestampRule implements EventRule {
   private static final long NONE = Long.MAX_VALUE;

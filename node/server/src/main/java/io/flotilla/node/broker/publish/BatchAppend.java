@@ -1,9 +1,12 @@
 package io.flotilla.node.broker.publish;
 
+import io.flotilla.batch.BadBatchException;
 import io.flotilla.batch.KafkaBatch;
 import io.flotilla.node.broker.intake.Intake;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FeatureLevel;
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Appended;
 import io.flotilla.node.partition.CheckedAppend;
@@ -140,7 +143,15 @@ public final class BatchAppend {
 
   private void append(TopicInfo topic, Partition partition) {
     if (command == null) {
-      command = admit(topic, partition);
+      try {
+        command = admit(topic, partition);
+      } catch (FlotillaException | BadBatchException refusal) {
+        if (!isNumbered() || isTransactional() || !Repeats.isRefusal(refusal)) {
+          throw refusal;
+        }
+        end(storedOr(refusal, partition));
+        return;
+      }
     }
     if (isTransactional()) {
       TransactionPermit valid = permit().valid();
@@ -170,6 +181,19 @@ public final class BatchAppend {
     } else {
       end(appended);
     }
+  }
+
+  /** See {@link Repeats}. A transaction needs no lookup, since the refusal aborts it. */
+  private CompletableFuture<Ack> storedOr(RuntimeException refusal, Partition partition) {
+    AppendBatch.Builder question = AppendBatch.newBuilder();
+    number(question);
+    return partition
+        .repeated(question.build(), events(batch), sender.executor)
+        .thenApply(stored -> ack(partition.id(), stored.orElseThrow(() -> refusal)));
+  }
+
+  private boolean isNumbered() {
+    return producer != null && batch.hasFirstSequence();
   }
 
   private Permits.OfBatch permit() {
@@ -212,6 +236,9 @@ public final class BatchAppend {
           .setOwner(producer.owner())
           .setFirstSequence(batch.getFirstSequence())
           .setSequenceGaps(batch.getSequenceGaps());
+      if (sender.node.router().image().featureLevel() >= FeatureLevel.SAFE_DEFAULTS) {
+        append.setFingerprint(Repeats.fingerprint(batch));
+      }
     }
   }
 

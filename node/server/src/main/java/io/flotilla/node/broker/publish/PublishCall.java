@@ -7,6 +7,7 @@ import io.flotilla.node.broker.request.EventTraces;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.Retrying;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.router.ProducerIdentity;
 import io.flotilla.node.router.Router;
@@ -97,21 +98,41 @@ public final class PublishCall {
     List<Event> events =
         Encoding.complete(
             request.getEventsList(), Time.SYSTEM.unixMs(), context.trace(), topic, limits);
-    sender.node().intake().check(topic, events);
     int[] placed = place(request, topic, events);
     Map<Integer, List<Event>> shares = new LinkedHashMap<>();
     for (int i = 0; i < placed.length; i++) {
       shares.computeIfAbsent(placed[i], p -> new ArrayList<>()).add(events.get(i));
     }
     Map<Integer, EventBatch> encoded = new LinkedHashMap<>();
-    shares.forEach((partition, share) ->
-        encoded.put(topic.partition(partition).partition(), Encoding.encode(topic, share, limits)));
+    try {
+      sender.node().intake().check(topic, events);
+      shares.forEach(
+          (partition, share) -> encoded.put(partition, Encoding.encode(topic, share, limits)));
+    } catch (FlotillaException refusal) {
+      if (!request.hasProducer()) {
+        throw refusal;
+      }
+      shares.forEach((partition, share) ->
+          encoded.put(partition, EventBatch.newBuilder().setEventCount(share.size()).build()));
+      return Repeats.storedOr(refusal, send(request, topic, placed, encoded, TraceSpan.NONE));
+    }
     TraceContext parent =
         context.trace() == null && traces.on() ? EventTraces.sampled(events) : context.trace();
     TraceSpan span = traces.publish(parent, topic.name(), events.size());
+    return send(request, topic, placed, encoded, span);
+  }
+
+  private CompletableFuture<PublishResponse> send(
+      PublishRequest request,
+      TopicInfo topic,
+      int[] placed,
+      Map<Integer, EventBatch> parts,
+      TraceSpan span) {
+    PublishBatch.Builder batch = batch(request, topic, span);
     List<CompletableFuture<Ack>> running = new ArrayList<>();
-    encoded.forEach((partition, content) ->
-        running.add(append(topic, batch(request, topic, partition, content, span), span)));
+    parts.forEach((partition, content) ->
+        running.add(
+            append(topic, batch.setPartition(partition).setEncoded(content).build(), span)));
     CompletableFuture<Void> all =
         CompletableFuture.allOf(running.toArray(CompletableFuture<?>[]::new));
     AppendTrace.endWith(span, all);
@@ -154,14 +175,10 @@ public final class PublishCall {
     return placed;
   }
 
-  private PublishBatch batch(
-      PublishRequest request, TopicInfo topic, int partition, EventBatch content, TraceSpan span) {
+  /** What the batches of all partitions have in common. */
+  private PublishBatch.Builder batch(PublishRequest request, TopicInfo topic, TraceSpan span) {
     PublishBatch.Builder batch =
-        PublishBatch.newBuilder()
-            .setTopic(topic.name())
-            .setTopicId(topic.topicId())
-            .setPartition(partition)
-            .setEncoded(content);
+        PublishBatch.newBuilder().setTopic(topic.name()).setTopicId(topic.topicId());
     TraceContext trace = span.recorded() ? span.context() : context.trace();
     if (trace != null) {
       batch.setTraceparent(trace.header());
@@ -170,9 +187,10 @@ public final class PublishCall {
       batch
           .setProducer(ProducerSessions.session(producer(request)))
           .setFirstSequence(request.getFirstSequence())
+          .setFingerprint(Repeats.fingerprint(request.getEventsList()))
           .setSequenceGaps(!request.hasPartition() || request.getSequenceGaps());
     }
-    return batch.build();
+    return batch;
   }
 
   private CompletableFuture<Ack> append(TopicInfo topic, PublishBatch batch, TraceSpan span) {

@@ -5,6 +5,7 @@ import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.broker.access.Admission;
 import io.flotilla.node.broker.command.CommandSender;
+import io.flotilla.node.broker.publish.Repeats;
 import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.broker.request.EventTraces;
 import io.flotilla.node.broker.request.FieldChecks;
@@ -96,15 +97,7 @@ public final class ScheduleApi {
   private CompletableFuture<ScheduleStatus> schedule(
       ScheduleEventRequest request, TopicInfo topic, RequestContext context) {
     Event event = request.getEvent();
-    leader.intake().check(topic, List.of(event));
-    BatchCodec.checkEvent(event, topic.limits(limits));
-    if (event.getSerializedSize() > BatchLimits.LARGE_BYTES) {
-      context.account().reserve(2L * event.getSerializedSize()); // It is encoded and compressed.
-    }
-    Proposal.Builder change =
-        Proposal.newBuilder()
-            .setEvent(traced(event, topic, context))
-            .setDelayMs(request.getDelayMs());
+    Proposal.Builder change = Proposal.newBuilder().setDelayMs(request.getDelayMs());
     change
         .getCommandBuilder()
         .getScheduleBuilder()
@@ -115,19 +108,30 @@ public final class ScheduleApi {
         .setId(request.getId())
         .setUser(context.user());
     var name = new ScheduledName(request.getId(), event.hasKey() ? event.getKey() : null);
-    return send(topic, name, change, context);
+    return CompletableFuture.completedFuture(event)
+        .thenApply(sent -> checked(sent, topic, context))
+        .thenCompose(checked -> send(topic, name, change.clone().setEvent(checked), context))
+        .exceptionallyCompose(fault ->
+            Repeats.isRefusal(fault)
+                ? Repeats.storedOr(fault, send(topic, name, change, context))
+                : CompletableFuture.failedFuture(fault));
+  }
+
+  private Event checked(Event event, TopicInfo topic, RequestContext context) {
+    leader.intake().check(topic, List.of(event));
+    BatchCodec.checkEvent(event, topic.limits(limits));
+    if (event.getSerializedSize() > BatchLimits.LARGE_BYTES) {
+      context.account().reserve(2L * event.getSerializedSize()); // It is encoded and compressed.
+    }
+    TraceContext trace = context.trace();
+    int bytesMax = Math.min(limits.batchBytesMax(), topic.messageBytesMax());
+    return trace == null ? event : EventTraces.with(trace, List.of(event), limits, bytesMax).get(0);
   }
 
   /** Leaves out what a retry may change. */
   private static long hash(ScheduleEventRequest request) {
     byte[] sent = request.toBuilder().clearTopic().clearTopicId().build().toByteArray();
     return Hashing.sha256().hashBytes(sent).asLong();
-  }
-
-  private Event traced(Event event, TopicInfo topic, RequestContext context) {
-    TraceContext trace = context.trace();
-    int bytesMax = Math.min(limits.batchBytesMax(), topic.messageBytesMax());
-    return trace == null ? event : EventTraces.with(trace, List.of(event), limits, bytesMax).get(0);
   }
 
   public CompletableFuture<CancelScheduledResponse> cancelScheduled(

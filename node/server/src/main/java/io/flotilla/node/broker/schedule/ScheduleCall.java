@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
  * partitions that the name mapped to before. From then on, those reject nodes that still use an
  * older partition count. Commands are idempotent, and are retried after an unknown outcome.
  *
- * @param change has the action
+ * @param change has the action; an addition without an event only asks for an earlier attempt
  */
 record ScheduleCall(
     Router router,
@@ -57,26 +57,29 @@ record ScheduleCall(
   }
 
   private CompletableFuture<ScheduleStatus> ask(List<Integer> partitions, Proposal routed) {
+    if (partitions.isEmpty()) {
+      throw FlotillaException.invalid("the event is not scheduled");
+    }
     PartitionId id = new PartitionId(topic.topicId(), partitions.get(0));
+    boolean asks = routed.getCommand().getSchedule().hasAdd() && !routed.hasEvent();
     Proposal.Builder request = routed.toBuilder();
     request.getCommandBuilder().setPartitionId(id.toLong());
-    request.getCommandBuilder().getScheduleBuilder().setKnownOnly(partitions.size() > 1);
+    request.getCommandBuilder().getScheduleBuilder().setKnownOnly(asks || partitions.size() > 1);
     if (partitions.size() > 1 && routed.getCommand().getSchedule().getRevision() == 0) {
       request.clearEvent(); // It cannot replace anything.
     }
     return sender
         .sendOnce(request.build(), context)
         .thenApply(AppendOutcome::getSchedule)
-        .thenCompose(
-            outcome -> {
-              if (outcome.hasRow()) {
-                return CompletableFuture.completedFuture(status(id, outcome.getRow()));
-              }
-              return outcome.getStaleRoute()
-                  ? router.topics().fresh(context.account()).thenApply(image -> behind())
-                  : CompletableFuture.completedFuture(partitions.subList(1, partitions.size()))
-                      .thenComposeAsync(rest -> ask(rest, routed), context.account());
-            });
+        .thenCompose(outcome -> {
+          if (outcome.hasRow()) {
+            return CompletableFuture.completedFuture(status(id, outcome.getRow()));
+          }
+          return outcome.getStaleRoute()
+              ? router.topics().fresh(context.account()).thenApply(image -> behind())
+              : CompletableFuture.completedFuture(partitions.subList(1, partitions.size()))
+                  .thenComposeAsync(rest -> ask(rest, routed), context.account());
+        });
   }
 
   private ScheduleStatus behind() {

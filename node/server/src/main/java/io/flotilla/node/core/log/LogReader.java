@@ -11,8 +11,11 @@ import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
+import io.flotilla.proto.state.v1.AppendBatch;
+import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.HistoryList;
 import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.ProducerState;
 import io.flotilla.proto.state.v1.Segment;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.nio.ByteBuffer;
@@ -77,6 +80,17 @@ public final class LogReader {
   public PartitionState state() {
     byte[] row = view.get(Table.PARTITIONS, Keys.of(prefix.number()));
     return row == null ? EMPTY : prefix.parse(PartitionState.parser(), row, "the state");
+  }
+
+  /** The outcome of the stored batch with these numbers and this many events, or null. */
+  public @Nullable AppendOutcome repeated(AppendBatch numbers, int events) {
+    AppendBatch.Builder append = numbers.toBuilder();
+    append.getBatchBuilder().setEventCount(events);
+    byte[] row = view.get(Table.PRODUCERS, Keys.of(prefix.number(), append.getProducerId()));
+    ProducerState known =
+        row == null ? null : prefix.parse(ProducerState.parser(), row, "a producer's row");
+    AppendOutcome outcome = Sequences.rejectionOrRepeat(known, append.build());
+    return outcome != null && outcome.getDuplicate() ? outcome : null;
   }
 
   /**

@@ -66,7 +66,9 @@ public final class Sequences {
     int first = append.getFirstSequence();
     int last = plus(first, append.getBatch().getEventCount() - 1);
     for (ProducerBatch batch : kept) {
-      if (batch.getFirstSequence() == first && batch.getLastSequence() == last) {
+      if (batch.getFirstSequence() == first
+          && batch.getLastSequence() == last
+          && mayBeSame(batch.getFingerprint(), append.getFingerprint())) {
         return AppendOutcome.newBuilder()
             .setDuplicate(true)
             .setFirstOffset(batch.getFirstOffset())
@@ -84,6 +86,10 @@ public final class Sequences {
     return refused(
         older ? ErrorReason.ERROR_REASON_DUPLICATE_TOO_OLD : ErrorReason.ERROR_REASON_SEQUENCE_GAP,
         expected);
+  }
+
+  private static boolean mayBeSame(int fingerprint, int other) {
+    return fingerprint == other || fingerprint == 0 || other == 0;
   }
 
   /**
@@ -175,6 +181,7 @@ public final class Sequences {
             ProducerBatch.newBuilder()
                 .setFirstSequence(first)
                 .setLastSequence(plus(first, append.getBatch().getEventCount() - 1))
+                .setFingerprint(append.getFingerprint())
                 .setFirstOffset(firstOffset)
                 .setAppendTimeUnixMs(timeMs))
         .build();

@@ -79,6 +79,20 @@ class ProducerSequenceTest {
     }
   }
 
+  /** Batches of Kafka's clients, and those from below feature level 4, have no fingerprint. */
+  @Test
+  void onlyAnotherFingerprintMakesARepeatANewBatch() {
+    AppendBatch.Builder first = sent(9, 0, 0, 1).toBuilder();
+    AppendBatch.Builder second = sent(9, 0, 1, 1).toBuilder();
+    assertAppended(0, first.build());
+    assertAppended(1, second.setFingerprint(7).build());
+
+    for (var repeat : List.of(first.setFingerprint(8), second, second.clone().clearFingerprint())) {
+      assertThat(assertNothingAppended(repeat.build()).getDuplicate()).isTrue();
+    }
+    assertRefused(ErrorReason.ERROR_REASON_SEQUENCE_GAP, 2, second.setFingerprint(8).build());
+  }
+
   @Test
   void aRepeatOlderThanTheFiveKeptBatchesIsReportedAsARepeat() {
     for (int i = 0; i < 6; i++) {

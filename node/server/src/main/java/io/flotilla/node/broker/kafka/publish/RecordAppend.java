@@ -1,5 +1,6 @@
 package io.flotilla.node.broker.kafka.publish;
 
+import io.flotilla.batch.BadBatchException;
 import io.flotilla.batch.KafkaBatch;
 import io.flotilla.node.broker.kafka.publish.RecordPublishApi.Outcome;
 import io.flotilla.node.broker.kafka.publish.RecordPublishApi.Part;
@@ -10,6 +11,7 @@ import io.flotilla.node.broker.publish.Permits;
 import io.flotilla.node.broker.publish.ProducerSessions;
 import io.flotilla.node.broker.publish.PublishChecks;
 import io.flotilla.node.broker.publish.PublishProxies;
+import io.flotilla.node.broker.publish.Repeats;
 import io.flotilla.node.broker.request.FieldChecks;
 import io.flotilla.node.broker.request.PartitionLookup;
 import io.flotilla.node.broker.request.RequestContext;
@@ -188,15 +190,17 @@ final class RecordAppend {
         new BatchAppend(sender, batch, producer, span, leader -> forward(leader, topic, batch))
             .sharing(permits)
             .start(CompletableFuture.completedFuture(topic));
-    var unused =
-        append.sent.thenRun(() -> {
-          if (!forwarded && !append.result.isDone()) { // It is proposed.
+    CompletableFuture<Long> handedOnNanos =
+        append.sent.thenApply(done -> {
+          if (!forwarded && !append.result.isDone()) { // It is proposed, or refused.
             sent.complete(true);
           }
+          return System.nanoTime();
         });
     return append.result.exceptionallyCompose(thrown -> {
       FlotillaException why = StatusMapper.rejection(thrown);
-      request.session().badBatches.failed(why.reason(), System.nanoTime() - attemptNanos);
+      long endNanos = forwarded ? System.nanoTime() : handedOnNanos.getNow(System.nanoTime());
+      request.session().badBatches.failed(why.reason(), endNanos - attemptNanos);
       if (why.reason() != ErrorReason.ERROR_REASON_THROTTLED || sent.isDone()) {
         return CompletableFuture.failedFuture(why);
       }
@@ -212,7 +216,16 @@ final class RecordAppend {
 
   private CompletableFuture<Ack> forward(int leader, TopicInfo topic, PublishBatch batch) {
     // A batch that is far too large would break the stream, and its client would send it again.
-    sender.node().intake().checkSize(topic, batch.getEncoded());
+    try {
+      sender.node().intake().checkSize(topic, batch.getEncoded());
+    } catch (FlotillaException | BadBatchException refusal) {
+      if (!batch.hasProducer() || !batch.getTransactionalId().isEmpty()) {
+        throw refusal;
+      }
+      PublishBatch.Builder question = batch.toBuilder();
+      question.getEncodedBuilder().clearPayload();
+      return Repeats.storedOr(refusal, proxies.send(leader, context, question.build()));
+    }
     forwarded = true;
     return proxies.send(leader, context, batch);
   }

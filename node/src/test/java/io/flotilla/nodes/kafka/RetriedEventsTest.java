@@ -1,0 +1,183 @@
+package io.flotilla.nodes.kafka;
+
+import static io.flotilla.nodes.fixture.ClusterFixture.event;
+import static io.flotilla.nodes.fixture.ClusterFixture.rejection;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_EVENT_TOO_LARGE;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_MISSING_KEY;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_SEQUENCE_GAP;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.client.Cleanup;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.TopicChange;
+import io.flotilla.client.TopicSettings;
+import io.flotilla.nodes.fixture.LocalCluster;
+import io.flotilla.nodes.fixture.Responses;
+import io.flotilla.nodes.fixture.StubProducer;
+import io.flotilla.proto.v1.OpenPublish;
+import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.flotilla.proto.v1.PublishStreamRequest;
+import io.flotilla.proto.v1.PublishStreamResponse;
+import io.flotilla.proto.v1.ScheduleEventRequest;
+import io.flotilla.proto.v1.ScheduleServiceGrpc;
+import java.nio.file.Path;
+import java.util.List;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.io.TempDir;
+
+/** On any node, stored events are never refused, and new ones are never taken for a retry. */
+class RetriedEventsTest {
+  private static final List<Integer> NODES = List.of(1, 2, 3);
+  private static final String LARGE = "x".repeat(2_000);
+  private static final TopicSettings SMALL = TopicSettings.NONE.withMessageBytesMax(1_024);
+
+  @AutoClose private static KafkaCluster cluster;
+  private static FlotillaClient client;
+
+  private String topic;
+  private StubProducer producer;
+
+  @BeforeAll
+  static void start(@TempDir Path dir) throws Exception {
+    cluster = new KafkaCluster(NODES.size(), dir);
+    client = cluster.own(FlotillaClient.connect(cluster.nodes.servers().getFirst()));
+  }
+
+  @BeforeEach
+  void open(TestInfo test) {
+    topic = test.getTestMethod().orElseThrow().getName();
+    client.admin().createTopic(NewTopic.of(topic, 3));
+    producer = StubProducer.open(stub(1), "");
+  }
+
+  private static ProducerServiceGrpc.ProducerServiceBlockingStub stub(int node) {
+    return ProducerServiceGrpc.newBlockingStub(cluster.nodes.channel(node));
+  }
+
+  private void tighten(TopicSettings settings) {
+    client.admin().alterTopic(TopicChange.of(topic, settings));
+    for (int node : NODES) {
+      await()
+          .until(() -> {
+            var known = cluster.nodes.router(node).image().existingTopic(topic, 0);
+            return known.compacts() || known.settings().hasMessageBytesMax();
+          });
+    }
+  }
+
+  private PublishStreamResponse streamed(int node, int sequence, String value) {
+    Responses<PublishStreamRequest, PublishStreamResponse> responses = new Responses<>();
+    var stream = ProducerServiceGrpc.newStub(cluster.nodes.channel(node)).publishStream(responses);
+    var request = PublishStreamRequest.newBuilder();
+    stream.onNext(request.setOpen(OpenPublish.newBuilder().setResume(producer.session())).build());
+    var batch = request.getBatchBuilder().setTopic(topic).setFirstSequence(sequence);
+    batch.getEventsBuilder().addEvents(event(value));
+    stream.onNext(request.build());
+    stream.onCompleted();
+    return responses.awaitEnd().stream().filter(r -> r.hasAck() || r.hasReject()).findAny().get();
+  }
+
+  @Test
+  void aRequestForManyPartitionsGetsItsFirstPositions() {
+    var request = producer.request(topic, 0).addEvents(event(LARGE));
+    for (int key = 0; key < 20; key++) {
+      request.addEvents(event("small").toBuilder().setKey(event("" + key).getValue()));
+    }
+    var first = stub(1).publish(request.build());
+
+    tighten(SMALL);
+
+    for (int node : NODES) {
+      assertThat(stub(node).publish(request.build()))
+          .isEqualTo(first.toBuilder().setDuplicate(true).build());
+      for (var other :
+          List.of(request.clone().setFirstSequence(21), request.clone().setEvents(1, event("b")))) {
+        assertThat(rejection(() -> stub(node).publish(other.build())).reason())
+            .isEqualTo(ERROR_REASON_EVENT_TOO_LARGE);
+      }
+    }
+    assertThat(LocalCluster.read(client, topic)).hasSize(21);
+  }
+
+  @Test
+  void aBatchOfAStreamIsAcknowledgedAgain() {
+    producer.publish(topic, 0, 0);
+    assertThat(streamed(1, 1, "no key").hasAck()).isTrue();
+
+    tighten(TopicSettings.NONE.withCleanup(Cleanup.COMPACT));
+
+    for (int node : NODES) {
+      assertThat(streamed(node, 1, "no key").getAck().getFirstOffset()).isOne();
+      assertThat(streamed(node, 2, "no key").getReject().getFailure().getReason())
+          .isEqualTo(ERROR_REASON_MISSING_KEY);
+    }
+  }
+
+  @Test
+  void otherEventsWithTheSequenceOfStoredOnesAreRejected() {
+    producer.publish(topic, 0, 0);
+
+    var other = producer.request(topic, 0).setPartition(0).addEvents(event("other")).build();
+    for (int node : NODES) {
+      assertThat(rejection(() -> stub(node).publish(other)).reason())
+          .isEqualTo(ERROR_REASON_SEQUENCE_GAP);
+      assertThat(streamed(node, 0, "other").getReject().getFailure().getReason())
+          .isEqualTo(ERROR_REASON_SEQUENCE_GAP);
+      assertThat(streamed(node, 0, "e0").getAck().getDuplicate()).isTrue();
+    }
+  }
+
+  @Test
+  void aScheduledEventGetsItsStatusEvenAfterPartitionsWereAdded() {
+    var request = ScheduleEventRequest.newBuilder().setTopic(topic).setId("a").setDelayMs(600_000);
+    request.setEvent(event(LARGE));
+    var first =
+        ScheduleServiceGrpc.newBlockingStub(cluster.nodes.channel(1))
+            .scheduleEvent(request.build());
+
+    client.admin().alterTopic(TopicChange.of(topic, TopicSettings.NONE).withPartitions(7));
+    tighten(SMALL);
+
+    for (int node : NODES) {
+      var stub = ScheduleServiceGrpc.newBlockingStub(cluster.nodes.channel(node));
+      assertThat(stub.scheduleEvent(request.build())).isEqualTo(first);
+      for (var other : List.of(request.clone().setId("b"), request.clone().setRevision(1))) {
+        assertThat(rejection(() -> stub.scheduleEvent(other.build())).reason())
+            .isEqualTo(ERROR_REASON_EVENT_TOO_LARGE);
+      }
+    }
+    assertThat(client.scheduler().list(topic)).hasSize(1);
+  }
+
+  @Test
+  void aKafkaBatchGetsItsFirstOffset() throws Exception {
+    producer.publish(topic, 0, 0);
+    try (var leader = new RawClient(cluster.port(Records.leader(cluster, topic, 1, 2, 3)));
+        var first = new RawClient(cluster.singlePort(1));
+        var second = new RawClient(cluster.singlePort(2))) {
+      var init = new InitProducerIdRequestData().setTransactionalId(null);
+      long id = leader.call(5, init, InitProducerIdResponseData.class).producerId();
+      var record = Records.record(1, "k", LARGE);
+      assertThat(Records.send(leader, topic, Records.numbered(id, 0, 0, record)).baseOffset())
+          .isOne();
+
+      tighten(SMALL);
+
+      for (RawClient any : List.of(leader, first, second)) {
+        assertThat(Records.send(any, topic, Records.numbered(id, 0, 0, record)).baseOffset())
+            .isOne();
+        assertThat(Records.send(any, topic, Records.numbered(id, 0, 1, record)).errorCode())
+            .isEqualTo(Errors.MESSAGE_TOO_LARGE.code());
+      }
+    }
+  }
+}

@@ -1,12 +1,15 @@
 package io.flotilla.node.router;
 
+import static java.util.Objects.requireNonNull;
+import com.google.common.cache.RemovalNotification;
+import com.google.common.cache.RemovalCause;
+import java.util.concurrent.ConcurrentHashMap;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.hash.Hashing;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -30,6 +33,11 @@ public final class ResumePoints {
   private static final int CONNECTION_BYTES = 48;
   private static final int CONNECTIONS_MAX = 1_000;
 
+  /** A point that is pushed out while valid is kept for its whole topic, in steps of this time. */
+  private static final long STEP_NANOS = Duration.ofSeconds(10).toNanos();
+
+  private static final int PUSHED_OUT_MAX = 50_000;
+
   /** Beyond this many groups, a point forgets those whose time is over. */
   private static final int GROUPS_KEPT = 16;
 
@@ -37,6 +45,8 @@ public final class ResumePoints {
   public static final Duration VALID = Duration.ofMinutes(1);
 
   private record Key(long reader, PartitionId partition) {}
+
+  private record TopicKey(long reader, int topicId, long untilStep) {}
 
   /**
    * Why a consumer has no position.
@@ -48,12 +58,17 @@ public final class ResumePoints {
 
   private record Timed(Start start, long untilNanos) {}
 
-  /** Guarded by its monitor. */
+  /** Changed under its monitor. */
   private static final class Point {
-    final Map<String, Timed> groups = new HashMap<>();
+    final Map<String, Timed> groups = new ConcurrentHashMap<>();
     final Set<Integer> placed = new HashSet<>();
+    int sweepAbove = GROUPS_KEPT;
+    int longestName;
     volatile int bytes = POINT_BYTES;
   }
+
+  private final Map<TopicKey, Long> pushedOut =
+      CacheBuilder.newBuilder().maximumSize(PUSHED_OUT_MAX).<TopicKey, Long>build().asMap();
 
   /** A point outlasts its time, or a member that asks for its offsets again would renew it. */
   private final Map<Key, Point> points =
@@ -61,6 +76,7 @@ public final class ResumePoints {
           .maximumWeight(BYTES_MAX)
           .weigher((Key _, Point point) -> point.bytes)
           .expireAfterAccess(Duration.ofDays(1))
+          .removalListener(this::removed)
           .build()
           .asMap();
 
@@ -70,6 +86,22 @@ public final class ResumePoints {
   public ResumePoints(Time time) {
     this.time = time;
     this.untilNanos = time.nanos();
+  }
+
+  private void removed(RemovalNotification<Key, Point> gone) {
+    if (gone.getCause() != RemovalCause.SIZE) {
+      return;
+    }
+    Key key = requireNonNull(gone.getKey());
+    for (Timed one : requireNonNull(gone.getValue()).groups.values()) {
+      if (isAhead(one.untilNanos)) {
+        pushedOut.merge(topicKey(key, one.untilNanos), one.start.unixMs, Math::min);
+      }
+    }
+  }
+
+  private static TopicKey topicKey(Key key, long untilNanos) {
+    return new TopicKey(key.reader, key.partition.topicId(), Math.floorDiv(untilNanos, STEP_NANOS));
   }
 
   /** Identifies a consumer on all its connections. */
@@ -96,12 +128,14 @@ public final class ResumePoints {
       if (old != null && !start.group.isEmpty() && old.start.generation >= start.generation) {
         return false;
       }
-      if (point.groups.size() > GROUPS_KEPT) {
+      if (point.groups.size() > point.sweepAbove) {
         point.groups.values().removeIf(one -> !isAhead(one.untilNanos));
+        point.sweepAbove = Math.max(GROUPS_KEPT, 2 * point.groups.size());
       }
       long until = time.nanos() + valid.toNanos();
       untilNanos = time.nanos() + VALID.toNanos();
       point.groups.put(start.group, new Timed(start, until));
+      point.longestName = Math.max(point.longestName, start.group.length());
       point.placed.clear();
       weigh(key, point);
       return true;
@@ -112,7 +146,7 @@ public final class ResumePoints {
   private void weigh(Key key, Point point) {
     point.bytes =
         POINT_BYTES
-            + point.groups.keySet().stream().mapToInt(name -> GROUP_BYTES + name.length()).sum()
+            + point.groups.size() * (GROUP_BYTES + point.longestName)
             + point.placed.size() * CONNECTION_BYTES;
     points.replace(key, point, point);
   }
@@ -124,22 +158,28 @@ public final class ResumePoints {
    */
   public long answer(
       long reader, PartitionId partition, int connection, Predicate<String> committed) {
-    Point point = points.get(new Key(reader, partition));
-    if (point == null) {
-      return 0;
-    }
-    synchronized (point) {
-      if (point.placed.contains(connection)) {
-        return 0;
-      }
-      long unixMs = Long.MAX_VALUE;
-      for (Timed one : point.groups.values()) {
-        if (isAhead(one.untilNanos) && !committed.test(one.start.group)) {
-          unixMs = Math.min(unixMs, one.start.unixMs);
+    Key key = new Key(reader, partition);
+    Point point = points.get(key);
+    long unixMs = Long.MAX_VALUE;
+    if (point != null) {
+      synchronized (point) {
+        if (point.placed.contains(connection)) {
+          return 0;
         }
       }
-      return unixMs == Long.MAX_VALUE ? 0 : unixMs;
+      for (Timed one : point.groups.values()) {
+        if (one.start.unixMs < unixMs
+            && isAhead(one.untilNanos)
+            && !committed.test(one.start.group)) {
+          unixMs = one.start.unixMs;
+        }
+      }
     }
+    long now = time.nanos();
+    for (long ahead = 0; ahead <= VALID.toNanos(); ahead += STEP_NANOS) {
+      unixMs = Math.min(unixMs, pushedOut.getOrDefault(topicKey(key, now + ahead), unixMs));
+    }
+    return unixMs == Long.MAX_VALUE ? 0 : unixMs;
   }
 
   /** Notes that a consumer has got an offset. Without a group, no commit would end its point. */

@@ -62,7 +62,7 @@ class ResumePointsTest {
   }
 
   @Test
-  void manyGroupsOfOneClientIdDoNotFillTheHeap() {
+  void pointsThatDoNotFitHoldForTheirWholeTopicUntilTheirTimeIsOver() {
     int partitions = 3_000;
     String name = "g".repeat(200);
     for (int partition = 0; partition < partitions; partition++) {
@@ -72,12 +72,23 @@ class ResumePointsTest {
       }
     }
 
-    int[] kept =
+    aheadMs = 30_000;
+    for (int one = 0; one < partitions; one++) {
+      assertThat(points.answer(7, new PartitionId(1, one), MEMBER, _ -> false)).isEqualTo(1_000);
+    }
+    assertThat(points.answer(7, new PartitionId(2, 0), MEMBER, _ -> false)).isZero();
+    assertThat(points.answer(8, ID, MEMBER, _ -> false)).isZero();
+    long kept =
         IntStream.range(0, partitions)
-            .filter(one -> points.answer(7, new PartitionId(1, one), MEMBER, _ -> false) > 0)
-            .toArray();
-    assertThat(kept).contains(partitions - 1);
-    assertThat(kept.length * 100L * name.length()).isLessThan(ResumePoints.BYTES_MAX);
+            .mapToObj(one -> new PartitionId(1, one))
+            .filter(id -> {
+              points.fetches(7, id, MEMBER);
+              return points.answer(7, id, MEMBER, _ -> false) == 0;
+            })
+            .count();
+    assertThat(kept * 100 * name.length()).isBetween(1L, ResumePoints.BYTES_MAX);
+    aheadMs = 70_000;
+    assertThat(ask(OTHER)).isZero();
   }
 
   @Test

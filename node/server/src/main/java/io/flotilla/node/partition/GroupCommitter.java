@@ -273,6 +273,18 @@ final class GroupCommitter {
     return barrier;
   }
 
+  /** A barrier that also waits for the commands in a partition's queue, whatever their outcome. */
+  CompletableFuture<Void> barrierBehind(long partition) {
+    CompletableFuture<AppendOutcome> last;
+    synchronized (this) {
+      Turn turn = queues.get(partition);
+      last = turn == null ? null : turn.queue.getLast().future;
+    }
+    return last == null
+        ? barrier()
+        : last.exceptionally(_ -> null).thenComposeAsync(_ -> barrier(), task -> timer.after(0, task));
+  }
+
   private synchronized boolean isEmpty() {
     return turns.isEmpty() && barriers.isEmpty();
   }

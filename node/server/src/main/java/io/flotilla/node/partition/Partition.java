@@ -167,7 +167,7 @@ public final class Partition {
   /** See {@link LogReader#repeated}. It sees all batches that were proposed before the call. */
   public CompletableFuture<Optional<Appended>> repeated(
       AppendBatch numbers, int events, Executor executor) {
-    return log.barrier()
+    return log.barrierBehind(id)
         .exceptionallyCompose(fault -> notLeader())
         .thenApplyAsync(
             applied -> {

@@ -159,6 +159,10 @@ public final class RaftGroupLog {
     return committer.barrier();
   }
 
+  CompletableFuture<Void> barrierBehind(PartitionId queued) {
+    return committer.barrierBehind(queued.toLong());
+  }
+
   /**
    * Like {@link #barrier}, but may have begun a moment ago. A new leader's writes since are missed.
    */

@@ -381,6 +381,21 @@ class GroupCommitterTest {
   }
 
   @Test
+  void aBarrierBehindAPartitionWaitsForBatchesThatDoNotFitIntoTheNextEntry() {
+    for (int i = 0; i < IN_FLIGHT_MAX + 2; i++) {
+      append(ENTRY_BYTES_MAX * 3 / 4);
+    }
+    CompletableFuture<Void> barrier = committer.barrierBehind(PARTITION.toLong());
+
+    for (int i = 0; !responses.getLast().isDone(); i++) {
+      assertThat(barrier).isNotDone();
+      log.get(i).applied();
+    }
+    log.getLast().applied();
+    assertThat(barrier).isCompleted();
+  }
+
+  @Test
   void aRefusedEntryRefusesItsBatchesAndTheNextOnesGoOn() {
     append(100);
     append(100);

@@ -188,7 +188,7 @@ public final class BatchAppend {
     AppendBatch.Builder question = AppendBatch.newBuilder();
     number(question);
     return partition
-        .repeated(question.build(), events(batch), sender.executor)
+        .repeated(question.build(), events(batch), sender.context.account())
         .thenApply(stored -> ack(partition.id(), stored.orElseThrow(() -> refusal)));
   }
 
@@ -219,6 +219,9 @@ public final class BatchAppend {
   }
 
   private CheckedAppend admit(TopicInfo topic, Partition partition) {
+    if (batch.getFingerprint() != 0 && batch.getEncoded().getPayload().isEmpty()) {
+      throw FlotillaException.invalid("a batch with a fingerprint and no payload only asks");
+    }
     if (KafkaBatch.isIn(batch.getEncoded())) {
       PublishChecks.transaction(batch);
     }

@@ -118,7 +118,7 @@ public final class BatchCodec {
               + batch.getMaxTimestampUnixMs());
     }
     return new OpenedBatch(
-        batch, events.firstWithoutKey(), () -> new EncodedEvents(plain, batch.getEventCount()));
+        batch, events.firstWithoutKey(), 0, () -> new EncodedEvents(plain, batch.getEventCount()));
   }
 
   /**

@@ -93,6 +93,11 @@ public final class KafkaBatch {
     return header.getInt(COUNT_AT);
   }
 
+  /** The checksum in the header; it is not checked. */
+  public int declaredCrc() {
+    return header.getInt(CRC_AT);
+  }
+
   /** What the header says; it is not checked. */
   public long maxTimestampMs() {
     return header.getLong(MAX_TIMESTAMP_AT);
@@ -132,8 +137,13 @@ public final class KafkaBatch {
     long maxTimestampMs = 0;
     int firstWithoutKey = -1;
     int index = 0;
+    boolean numbered = producerId() >= 0;
+    CRC32C content = new CRC32C();
     for (; record.next(); index++) {
       checkRecord(record, index);
+      if (numbered) {
+        BatchChecksum.update(content, record.content());
+      }
       long timestampMs = record.timestampMs == NO_TIMESTAMP ? nowMs : record.timestampMs;
       maxTimestampMs = Math.max(maxTimestampMs, timestampMs);
       firstWithoutKey = firstWithoutKey < 0 && record.keyBytes < 0 ? index : firstWithoutKey;
@@ -143,7 +153,10 @@ public final class KafkaBatch {
     }
     EventBatch batch = stored(HEADER_BYTES + plain.size(), maxTimestampMs);
     return new OpenedBatch(
-        batch, firstWithoutKey, () -> new RecordEvents(cursor(plain, batch), count(), false));
+        batch,
+        firstWithoutKey,
+        (int) content.getValue() | 1,
+        () -> new RecordEvents(cursor(plain, batch), count(), false));
   }
 
   /** The part of {@link #check} that takes no time. */
@@ -158,7 +171,7 @@ public final class KafkaBatch {
 
   private void checkHeader(BatchLimits limits) {
     checkSize(limits);
-    if (crc(bytes) != header.getInt(CRC_AT)) {
+    if (crc(bytes) != declaredCrc()) {
       throw BadBatchException.corrupt("the record batch fails its checksum");
     }
     if ((header.getShort(ATTRIBUTES_AT) & ~(CODEC_BITS | TRANSACTIONAL_BIT)) != 0) {

@@ -96,7 +96,7 @@ final class RecordCursor {
   /** Writes the record with another offset delta. */
   void copyTo(ByteBuffer out, int delta) {
     ByteString before = slice(bodyAt, deltaAt - bodyAt);
-    ByteString after = slice(afterDeltaAt, end - afterDeltaAt);
+    ByteString after = content();
     put(before.size() + CodedOutputStream.computeSInt32SizeNoTag(delta) + after.size(), out);
     before.copyTo(out);
     put(delta, out);
@@ -110,6 +110,11 @@ final class RecordCursor {
       out.put((byte) (rest | 0x80));
     }
     out.put((byte) rest);
+  }
+
+  /** The key, the value and the headers, with their lengths. */
+  ByteString content() {
+    return slice(afterDeltaAt, end - afterDeltaAt);
   }
 
   ByteString key() {

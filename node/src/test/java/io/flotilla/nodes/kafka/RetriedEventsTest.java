@@ -22,7 +22,9 @@ import io.flotilla.proto.v1.PublishStreamRequest;
 import io.flotilla.proto.v1.PublishStreamResponse;
 import io.flotilla.proto.v1.ScheduleEventRequest;
 import io.flotilla.proto.v1.ScheduleServiceGrpc;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
@@ -164,8 +166,7 @@ class RetriedEventsTest {
     try (var leader = new RawClient(cluster.port(Records.leader(cluster, topic, 1, 2, 3)));
         var first = new RawClient(cluster.singlePort(1));
         var second = new RawClient(cluster.singlePort(2))) {
-      var init = new InitProducerIdRequestData().setTransactionalId(null);
-      long id = leader.call(5, init, InitProducerIdResponseData.class).producerId();
+      long id = newProducer(leader);
       var record = Records.record(1, "k", LARGE);
       assertThat(Records.send(leader, topic, Records.numbered(id, 0, 0, record)).baseOffset())
           .isOne();
@@ -175,9 +176,38 @@ class RetriedEventsTest {
       for (RawClient any : List.of(leader, first, second)) {
         assertThat(Records.send(any, topic, Records.numbered(id, 0, 0, record)).baseOffset())
             .isOne();
-        assertThat(Records.send(any, topic, Records.numbered(id, 0, 1, record)).errorCode())
-            .isEqualTo(Errors.MESSAGE_TOO_LARGE.code());
+        var other = Records.record(1, "other", LARGE);
+        for (var batch :
+            List.of(Records.numbered(id, 0, 1, record), Records.numbered(id, 0, 0, other))) {
+          assertThat(Records.send(any, topic, batch).errorCode())
+              .isEqualTo(Errors.MESSAGE_TOO_LARGE.code());
+        }
       }
     }
+  }
+
+  /**
+   * KafkaJS and franz-go take back the sequence of a request that failed, and KafkaJS gives a retry
+   * new timestamps. Reported in https://github.com/twmb/franz-go/issues/1217
+   */
+  @Test
+  void newKafkaRecordsWithAUsedSequenceAreStoredOnce() throws Exception {
+    try (var leader = new RawClient(cluster.port(Records.leader(cluster, topic, 1, 2, 3)))) {
+      long id = newProducer(leader);
+      List<Long> offsets = new ArrayList<>();
+      for (String sent : List.of("0 a", "0 a", "0 b", "0 b", "0 a", "1 c", "0 b", "2 d")) {
+        var record = Records.record(offsets.size(), null, sent.substring(2));
+        var batch = Records.numbered(id, 0, Integer.parseInt(sent.substring(0, 1)), record);
+        offsets.add(Records.send(leader, topic, batch).baseOffset());
+      }
+
+      assertThat(offsets).containsExactly(0L, 0L, 1L, 1L, 0L, 2L, 1L, 3L);
+      assertThat(LocalCluster.read(client, topic)).containsExactly("a", "b", "c", "d");
+    }
+  }
+
+  private static long newProducer(RawClient node) throws IOException {
+    var request = new InitProducerIdRequestData().setTransactionalId(null);
+    return node.call(5, request, InitProducerIdResponseData.class).producerId();
   }
 }

@@ -282,7 +282,8 @@ final class GroupCommitter {
     }
     return last == null
         ? barrier()
-        : last.exceptionally(_ -> null).thenComposeAsync(_ -> barrier(), task -> timer.after(0, task));
+        : last.exceptionally(_ -> null)
+            .thenComposeAsync(_ -> barrier(), task -> timer.after(0, task));
   }
 
   private synchronized boolean isEmpty() {

@@ -1,10 +1,10 @@
 package io.flotilla.node.router;
 
 import static java.util.Objects.requireNonNull;
-import com.google.common.cache.RemovalNotification;
-import com.google.common.cache.RemovalCause;
-import java.util.concurrent.ConcurrentHashMap;
+
 import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.RemovalCause;
+import com.google.common.cache.RemovalNotification;
 import com.google.common.hash.Hashing;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.flotilla.node.model.PartitionId;
@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
 /**

@@ -85,14 +85,21 @@ public final class Intake {
     if (KafkaBatch.isIn(sent)) {
       KafkaBatch records = new KafkaBatch(sent.getPayload());
       checkSize(topic, sent);
-      EventBatch checked =
+      AppendBatch checked =
           context.growing(
               overdraft,
-              reserve -> run(topic, records.check(limits, nowMs, reserve), nowMs, reserve));
+              reserve -> {
+                OpenedBatch opened = records.check(limits, nowMs, reserve);
+                return AppendBatch.newBuilder()
+                    .setBatch(run(topic, opened, nowMs, reserve))
+                    .setFingerprint(opened.fingerprint())
+                    .build();
+              });
       return charging(
-          context,
-          topic.compresses() ? copyBytes : 0,
-          () -> compressed(topic, checked, compression));
+              context,
+              topic.compresses() ? copyBytes : 0,
+              () -> compressed(topic, checked.getBatch(), compression))
+          .with(append -> append.setFingerprint(checked.getFingerprint()));
     }
     boolean rejected = sent.getUncompressedBytes() > limits.uncompressedBytesMax();
     return charging(

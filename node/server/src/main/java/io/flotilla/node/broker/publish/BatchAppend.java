@@ -146,7 +146,7 @@ public final class BatchAppend {
       try {
         command = admit(topic, partition);
       } catch (FlotillaException | BadBatchException refusal) {
-        if (!isNumbered() || isTransactional() || !Repeats.isRefusal(refusal)) {
+        if (!mayBeStored() || !Repeats.isRefusal(refusal)) {
           throw refusal;
         }
         end(storedOr(refusal, partition));
@@ -183,7 +183,7 @@ public final class BatchAppend {
     }
   }
 
-  /** See {@link Repeats}. A transaction needs no lookup, since the refusal aborts it. */
+  /** See {@link Repeats}. */
   private CompletableFuture<Ack> storedOr(RuntimeException refusal, Partition partition) {
     AppendBatch.Builder question = AppendBatch.newBuilder();
     number(question);
@@ -192,8 +192,19 @@ public final class BatchAppend {
         .thenApply(stored -> ack(partition.id(), stored.orElseThrow(() -> refusal)));
   }
 
-  private boolean isNumbered() {
-    return producer != null && batch.hasFirstSequence();
+  /**
+   * A refusal aborts a transaction. And without fingerprints, the new batch of a Kafka client that
+   * uses a sequence again would pass for a stored one.
+   */
+  private boolean mayBeStored() {
+    return producer != null
+        && batch.hasFirstSequence()
+        && !isTransactional()
+        && (hasFingerprints() || !KafkaBatch.isIn(batch.getEncoded()));
+  }
+
+  private boolean hasFingerprints() {
+    return sender.node.router().image().featureLevel() >= FeatureLevel.SAFE_DEFAULTS;
   }
 
   private Permits.OfBatch permit() {
@@ -230,7 +241,8 @@ public final class BatchAppend {
   }
 
   private void number(AppendBatch.Builder append) {
-    append.setFirstSequence(-1);
+    int ofRecords = append.getFingerprint();
+    append.setFirstSequence(-1).clearFingerprint();
     if (producer != null && batch.hasFirstSequence()) {
       append
           .setProducerId(waits.adopted ? producer.adoptedId() : producer.id())
@@ -239,8 +251,10 @@ public final class BatchAppend {
           .setOwner(producer.owner())
           .setFirstSequence(batch.getFirstSequence())
           .setSequenceGaps(batch.getSequenceGaps());
-      if (sender.node.router().image().featureLevel() >= FeatureLevel.SAFE_DEFAULTS) {
-        append.setFingerprint(Repeats.fingerprint(batch));
+      if (hasFingerprints()) {
+        int ofSent = Repeats.fingerprint(batch);
+        append.setFingerprint(ofRecords == 0 ? ofSent : ofRecords);
+        append.setKafkaFingerprint(ofRecords == 0 ? 0 : ofSent);
       }
     }
   }

@@ -3,7 +3,6 @@ package io.flotilla.node.broker.publish;
 import com.google.common.hash.Funnels;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
-import io.flotilla.batch.KafkaBatch;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.Event;
@@ -43,9 +42,9 @@ public final class Repeats {
     });
   }
 
-  /** Kafka's batches have none: its clients may encode a retry anew. */
+  /** Of a batch as its producer sent it. */
   static int fingerprint(PublishBatch batch) {
-    if (batch.getFingerprint() != 0 || KafkaBatch.isIn(batch.getEncoded())) {
+    if (batch.getFingerprint() != 0) {
       return batch.getFingerprint();
     }
     return batch.hasEncoded()

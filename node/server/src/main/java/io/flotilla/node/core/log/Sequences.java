@@ -65,10 +65,13 @@ public final class Sequences {
     List<ProducerBatch> kept = known.getBatchesList();
     int first = append.getFirstSequence();
     int last = plus(first, append.getBatch().getEventCount() - 1);
+    // In a transaction, one of two different batches is a late one of an aborted transaction.
+    boolean mayUseAgain = append.getKafkaFingerprint() != 0 && !append.hasTransaction();
+    boolean usedAgain = false;
     for (ProducerBatch batch : kept) {
-      if (batch.getFirstSequence() == first
-          && batch.getLastSequence() == last
-          && mayBeSame(batch.getFingerprint(), append.getFingerprint())) {
+      boolean sameNumbers = batch.getFirstSequence() == first && batch.getLastSequence() == last;
+      usedAgain |= sameNumbers && mayUseAgain;
+      if (sameNumbers && mayBeSame(batch, append.getFingerprint())) {
         return AppendOutcome.newBuilder()
             .setDuplicate(true)
             .setFirstOffset(batch.getFirstOffset())
@@ -77,7 +80,7 @@ public final class Sequences {
       }
     }
     int expected = plus(kept.get(kept.size() - 1).getLastSequence(), 1);
-    if (first == expected || (append.getSequenceGaps() && isBefore(expected, first))) {
+    if (first == expected || usedAgain || (append.getSequenceGaps() && isBefore(expected, first))) {
       return null;
     }
     // An older batch may never have been appended. Reporting it as written would lose it.
@@ -88,8 +91,11 @@ public final class Sequences {
         expected);
   }
 
-  private static boolean mayBeSame(int fingerprint, int other) {
-    return fingerprint == other || fingerprint == 0 || other == 0;
+  private static boolean mayBeSame(ProducerBatch stored, int fingerprint) {
+    return fingerprint == 0
+        || stored.getFingerprint() == 0
+        || stored.getFingerprint() == fingerprint
+        || stored.getKafkaFingerprint() == fingerprint;
   }
 
   /**
@@ -182,6 +188,7 @@ public final class Sequences {
                 .setFirstSequence(first)
                 .setLastSequence(plus(first, append.getBatch().getEventCount() - 1))
                 .setFingerprint(append.getFingerprint())
+                .setKafkaFingerprint(append.getKafkaFingerprint())
                 .setFirstOffset(firstOffset)
                 .setAppendTimeUnixMs(timeMs))
         .build();

@@ -79,7 +79,7 @@ class ProducerSequenceTest {
     }
   }
 
-  /** Batches of Kafka's clients, and those from below feature level 4, have no fingerprint. */
+  /** Batches from below feature level 4 have no fingerprint. */
   @Test
   void onlyAnotherFingerprintMakesARepeatANewBatch() {
     AppendBatch.Builder first = sent(9, 0, 0, 1).toBuilder();

@@ -103,6 +103,17 @@ class PartitionTransactionsTest extends TransactionalLog {
   }
 
   @Test
+  void otherRecordsWithTheSequenceOfStoredOnesAreRejected() {
+    var batch = write(FIRST, 0, "a").toBuilder();
+    batch.getAppendBuilder().setFingerprint(1).setKafkaFingerprint(3);
+    apply(batch.build());
+    assertThat(ignored(batch.build()).getDuplicate()).isTrue();
+
+    batch.getAppendBuilder().setFingerprint(5).setKafkaFingerprint(7);
+    refused(batch.build(), ERROR_REASON_SEQUENCE_GAP);
+  }
+
+  @Test
   void aSequenceOfAnAbortedTransactionIsNoDuplicate() {
     apply(write(FIRST, 0, "x"), aborted(FIRST));
     refused(write(SECOND, 0, "a"), ERROR_REASON_SEQUENCE_ABORTED);

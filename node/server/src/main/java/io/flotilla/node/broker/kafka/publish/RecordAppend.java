@@ -174,6 +174,7 @@ final class RecordAppend {
       batch
           .setProducer(producer)
           .setFirstSequence(records.firstSequence())
+          .setFingerprint(records.declaredCrc() | 1)
           .setKnownProducerOnly(follows || lower != FirstBatches.Lower.NO);
     }
     return batch.build();

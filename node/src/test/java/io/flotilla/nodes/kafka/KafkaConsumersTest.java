@@ -21,6 +21,10 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.SubscriptionPattern;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -96,6 +100,25 @@ class KafkaConsumersTest {
               one -> one.poll(Duration.ofMillis(20)).forEach(event -> read.add(event.value())));
           return done.getAsBoolean();
         });
+  }
+
+  /** Reported in https://github.com/confluentinc/librdkafka/issues/5586 */
+  @Test
+  void anotherNodeThanTheCoordinatorMakesLibrdkafkaAskForItsOffsetsAgain() throws Exception {
+    var fetch = new OffsetFetchRequestData().setGroupId("moved").setRequireStable(true);
+    fetch.topics().add(new OffsetFetchRequestTopic().setName("t").setPartitionIndexes(List.of(0)));
+    List<OffsetFetchResponseData> answers = new ArrayList<>();
+    for (int node = 1; node <= 3; node++) {
+      try (var client = new RawClient(cluster.port(node))) {
+        answers.add(client.call(7, fetch, OffsetFetchResponseData.class));
+      }
+    }
+
+    assertThat(answers)
+        .filteredOn(one -> one.errorCode() == Errors.NOT_COORDINATOR.code())
+        .isNotEmpty()
+        .map(one -> one.topics().getFirst().partitions().getFirst().errorCode())
+        .containsOnly(Errors.UNSTABLE_OFFSET_COMMIT.code());
   }
 
   @Test

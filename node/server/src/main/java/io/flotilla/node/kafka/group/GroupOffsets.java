@@ -270,16 +270,16 @@ record GroupOffsets(KafkaGroupApi groups, TopologyApi topology) {
   }
 
   /**
-   * If its assignment has changed meanwhile, librdkafka does not repeat a failed request, and never
-   * reads its partitions. It asks again only for those that are listed as unstable, with this
-   * offset. Other clients go by the group's error.
+   * If its assignment or its coordinator has changed meanwhile, librdkafka does not repeat a failed
+   * request, and never reads its partitions (its issue 5586). It asks again only for those that are
+   * listed as unstable, with this offset. Other clients go by the group's error.
    *
    * @param listed false for a request like sarama's, which would not retry a partition's error
    */
   private static OffsetFetchResponseGroup failed(
       OffsetFetchRequestGroup group, boolean listed, Errors error, Call call) {
     if (!listed
-        || error != Errors.COORDINATOR_LOAD_IN_PROGRESS
+        || (error != Errors.COORDINATOR_LOAD_IN_PROGRESS && error != Errors.NOT_COORDINATOR)
         || call.version() < UNSTABLE_SINCE
         || group.topics() == null) {
       return OffsetFetchResponse.groupError(group, error, call.version());

@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -32,6 +33,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -165,6 +167,33 @@ class GroupPositionsTest {
         assertThat(positions(member)).containsExactly(expected);
       }
       publish(cluster, "cache", 0, "v");
+    }
+  }
+
+  /** A static member never leaves, so its restart counts as a crash. */
+  @Test
+  void aCrashBeforeTheFirstOffsetFetchSkipsNothing() throws Exception {
+    create(admin, "early", 1);
+    publish(cluster, "early", 0, "old");
+    try (var member = consumer("early", "classic", "group.instance.id", "a")) {
+      member.subscribe(
+          List.of("early"),
+          new ConsumerRebalanceListener() {
+            @Override
+            public void onPartitionsRevoked(Collection<TopicPartition> none) {}
+
+            @Override
+            public void onPartitionsAssigned(Collection<TopicPartition> all) {
+              throw new IllegalStateException("crash");
+            }
+          });
+      assertThatThrownBy(() -> positions(member)).hasRootCauseMessage("crash");
+    }
+    publish(cluster, "early", 0, "new");
+
+    try (var member = consumer("early", "classic", "group.instance.id", "a")) {
+      member.subscribe(List.of("early"));
+      assertThat(positions(member)).containsExactly(1L);
     }
   }
 

@@ -474,7 +474,7 @@ final class KafkaCoordinator {
     List<Long> ids = request.getFetch().getPartitionIdsList();
     if (!state.hasWork()) {
       response.addAllTopics(KafkaPositions.starts(state, ids, shard.metadata()));
-      response.setUncommitted(state.getUncommitted());
+      response.setUncommitted(state.getUncommitted()).setMemberFailed(state.getFailedUnixMs() != 0);
     }
     if (state.hasKafka() && !image.members().isEmpty() && !ids.isEmpty()) {
       String clientId = request.getFetch().getClientId();

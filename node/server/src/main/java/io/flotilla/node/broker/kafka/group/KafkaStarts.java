@@ -78,7 +78,8 @@ final class KafkaStarts {
     boolean allNew =
         (discovered && (first || !group.getUncommitted()))
             || at.getOldestUnprocessedUnixMs() > topic.getSinceUnixMs();
-    if (!allNew && !(first && group.getUncommitted())) {
+    // A member that has failed may have had the partition without asking for it.
+    if (!allNew && !(first && group.getUncommitted() && !group.getMemberFailed())) {
       resumeMs.put(id, beforeTransactions(topic.getSinceUnixMs(), at.getClaimedUnixMs()));
     }
     return allNew;

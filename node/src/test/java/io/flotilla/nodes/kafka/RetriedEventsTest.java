@@ -8,6 +8,7 @@ import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_SEQUENCE_GAP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.batch.Murmur2;
 import io.flotilla.client.Cleanup;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
@@ -136,6 +137,24 @@ class RetriedEventsTest {
           .isEqualTo(ERROR_REASON_SEQUENCE_GAP);
       assertThat(streamed(node, 0, "e0").getAck().getDuplicate()).isTrue();
     }
+  }
+
+  @Test
+  void anErrorNamesThePartitionsThatHaveStoredTheirEvents() {
+    var keyed = event("a").toBuilder().setKey(event("a").getValue());
+    var request = producer.request(topic, 0).addEvents(keyed);
+    assertThat(stub(1).publish(request.build()).getPositions(0).getPartition()).isOne();
+
+    request.addEvents(event(LARGE).toBuilder().setKey(event("d").getValue()));
+    var why = rejection(() -> stub(1).publish(request.build()));
+    tighten(SMALL);
+    var again = rejection(() -> stub(1).publish(request.build()));
+
+    assertThat(List.of(why.reason(), again.reason()))
+        .containsExactly(ERROR_REASON_SEQUENCE_GAP, ERROR_REASON_EVENT_TOO_LARGE);
+    assertThat(List.of(why, again))
+        .map(one -> one.metadata().get("stored_partitions"))
+        .containsOnly("" + Murmur2.partition(request.getEvents(1).getKey().toByteArray(), 3));
   }
 
   @Test

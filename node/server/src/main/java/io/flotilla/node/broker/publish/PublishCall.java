@@ -6,6 +6,7 @@ import io.flotilla.node.broker.intake.Encoding;
 import io.flotilla.node.broker.request.EventTraces;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.Retrying;
+import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Time;
@@ -28,6 +29,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One unary Publish call: validates the request, distributes the events over partitions, and
@@ -45,6 +48,9 @@ public final class PublishCall {
   private static final long SPREAD = 0x9E3779B97F4A7C15L;
 
   private static final int PARTITIONS_TRIED_MAX = 64;
+
+  /** An error must fit into gRPC's headers. */
+  private static final int PARTITIONS_NAMED_MAX = 200;
 
   private final BatchAppend.Sender sender;
   private final PublishProxies proxies;
@@ -114,20 +120,24 @@ public final class PublishCall {
       }
       shares.forEach((partition, share) ->
           encoded.put(partition, EventBatch.newBuilder().setEventCount(share.size()).build()));
-      return Repeats.storedOr(refusal, send(request, topic, placed, encoded, TraceSpan.NONE));
+      return send(request, topic, placed, encoded, TraceSpan.NONE, refusal);
     }
     TraceContext parent =
         context.trace() == null && traces.on() ? EventTraces.sampled(events) : context.trace();
     TraceSpan span = traces.publish(parent, topic.name(), events.size());
-    return send(request, topic, placed, encoded, span);
+    return send(request, topic, placed, encoded, span, null);
   }
 
+  /**
+   * @param refusal if the parts only ask whether they are stored: the error unless all are
+   */
   private CompletableFuture<PublishResponse> send(
       PublishRequest request,
       TopicInfo topic,
       int[] placed,
       Map<Integer, EventBatch> parts,
-      TraceSpan span) {
+      TraceSpan span,
+      @Nullable FlotillaException refusal) {
     PublishBatch.Builder batch = batch(request, topic, span);
     List<CompletableFuture<Ack>> running = new ArrayList<>();
     parts.forEach((partition, content) ->
@@ -136,7 +146,31 @@ public final class PublishCall {
     CompletableFuture<Void> all =
         CompletableFuture.allOf(running.toArray(CompletableFuture<?>[]::new));
     AppendTrace.endWith(span, all);
-    return all.thenApply(done -> responseFor(topic, placed, running));
+    return (refusal == null ? all : Repeats.storedOr(refusal, all))
+        .handle((done, fault) -> {
+          if (fault != null) {
+            throw namingStored(StatusMapper.rejection(fault), running);
+          }
+          return responseFor(topic, placed, running);
+        });
+  }
+
+  /** A request is not atomic across partitions, so its error says which parts need no retry. */
+  private static FlotillaException namingStored(
+      FlotillaException why, List<CompletableFuture<Ack>> parts) {
+    String stored =
+        parts.stream()
+            .filter(part -> !part.isCompletedExceptionally())
+            .map(part -> Integer.toString(part.join().getPartition()))
+            .limit(PARTITIONS_NAMED_MAX)
+            .collect(Collectors.joining(","));
+    if (stored.isEmpty()) {
+      return why;
+    }
+    Map<String, String> metadata = new HashMap<>(why.metadata());
+    metadata.put("stored_partitions", stored);
+    String message = why.getMessage() + "; the request's events are stored only in some partitions";
+    return new FlotillaException(why.reason(), message, metadata, why.leader(), why.retryAfter());
   }
 
   /** A random partition for events without a key. It has a leader, if one of a few tries does. */

@@ -106,10 +106,17 @@ class KafkaConsumersTest {
   @Test
   void anotherNodeThanTheCoordinatorMakesLibrdkafkaAskForItsOffsetsAgain() throws Exception {
     var fetch = new OffsetFetchRequestData().setGroupId("moved").setRequireStable(true);
-    fetch.topics().add(new OffsetFetchRequestTopic().setName("t").setPartitionIndexes(List.of(0)));
+    var topic = new OffsetFetchRequestTopic().setName("t");
+    fetch.topics().add(topic);
     List<OffsetFetchResponseData> answers = new ArrayList<>();
     for (int node = 1; node <= 3; node++) {
       try (var client = new RawClient(cluster.port(node))) {
+        topic.setPartitionIndexes(List.of(0));
+        var likeSarama = client.call(7, fetch, OffsetFetchResponseData.class);
+        if (likeSarama.errorCode() == Errors.NOT_COORDINATOR.code()) {
+          assertThat(likeSarama.topics()).isEmpty();
+        }
+        topic.setPartitionIndexes(List.of(0, 1));
         answers.add(client.call(7, fetch, OffsetFetchResponseData.class));
       }
     }

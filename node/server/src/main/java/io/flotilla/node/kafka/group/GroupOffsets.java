@@ -47,6 +47,7 @@ import org.jspecify.annotations.Nullable;
 record GroupOffsets(KafkaGroupApi groups, TopologyApi topology) {
   private static final int BATCHED_VERSION = 8;
   private static final int UNSTABLE_SINCE = 7;
+  private static final int SARAMA_VERSION_MAX = 8;
   private static final long RD_KAFKA_OFFSET_STORED = -1_000;
   private static final int TOPIC_IDS_SINCE = 10;
   private static final int BEGINS_TRANSACTION_SINCE = 5;
@@ -261,12 +262,14 @@ record GroupOffsets(KafkaGroupApi groups, TopologyApi topology) {
                 new KafkaGroupApi.Asker(call.clientId(), call.connection().session().isMember())))
         .thenApply(results -> stable ? results : ignoringPending(results, wanted == null))
         .thenApply(results -> fetched(group.groupId(), results, call))
-        .exceptionally(thrown ->
-            failed(
-                group,
-                stable || (wanted != null && wanted.size() > 1),
-                error(StatusMapper.rejection(thrown)),
-                call));
+        .exceptionally(thrown -> {
+          Errors error = error(StatusMapper.rejection(thrown));
+          boolean moved = error == Errors.NOT_COORDINATOR;
+          boolean listed =
+              (wanted != null && wanted.size() > 1)
+                  || (moved ? call.version() > SARAMA_VERSION_MAX : stable);
+          return failed(group, listed, error, call);
+        });
   }
 
   /**
@@ -274,7 +277,8 @@ record GroupOffsets(KafkaGroupApi groups, TopologyApi topology) {
    * request, and never reads its partitions (its issue 5586). It asks again only for those that are
    * listed as unstable, with this offset. Other clients go by the group's error.
    *
-   * @param listed false for a request like sarama's, which would not retry a partition's error
+   * @param listed false for a request like sarama's, which would not retry a partition's error, or
+   *     look for another coordinator
    */
   private static OffsetFetchResponseGroup failed(
       OffsetFetchRequestGroup group, boolean listed, Errors error, Call call) {

@@ -96,7 +96,7 @@ final class RecordCursor {
   /** Writes the record with another offset delta. */
   void copyTo(ByteBuffer out, int delta) {
     ByteString before = slice(bodyAt, deltaAt - bodyAt);
-    ByteString after = content();
+    ByteString after = slice(afterDeltaAt, end - afterDeltaAt);
     put(before.size() + CodedOutputStream.computeSInt32SizeNoTag(delta) + after.size(), out);
     before.copyTo(out);
     put(delta, out);
@@ -112,9 +112,9 @@ final class RecordCursor {
     out.put((byte) rest);
   }
 
-  /** The key, the value and the headers, with their lengths. */
+  /** The key and the value, with their lengths. */
   ByteString content() {
-    return slice(afterDeltaAt, end - afterDeltaAt);
+    return slice(afterDeltaAt, valueAt + Math.max(0, valueBytes) - afterDeltaAt);
   }
 
   ByteString key() {

@@ -5,6 +5,7 @@ import static io.flotilla.nodes.fixture.ClusterFixture.rejection;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_EVENT_TOO_LARGE;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_MISSING_KEY;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_SEQUENCE_GAP;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -27,9 +28,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -214,13 +218,16 @@ class RetriedEventsTest {
     try (var leader = new RawClient(cluster.port(Records.leader(cluster, topic, 1, 2, 3)))) {
       long id = newProducer(leader);
       List<Long> offsets = new ArrayList<>();
-      for (String sent : List.of("0 a", "0 a", "0 b", "0 b", "0 a", "1 c", "0 b", "2 d")) {
-        var record = Records.record(offsets.size(), null, sent.substring(2));
+      for (String sent :
+          List.of("0 a", "0 a", "0 b", "0 b", "0 a", "1 c", "0 b", "0 late", "2 d")) {
+        Header[] attempt = {new RecordHeader("attempt", new byte[offsets.size()])};
+        var record =
+            new SimpleRecord(offsets.size(), null, sent.substring(2).getBytes(UTF_8), attempt);
         var batch = Records.numbered(id, 0, Integer.parseInt(sent.substring(0, 1)), record);
         offsets.add(Records.send(leader, topic, batch).baseOffset());
       }
 
-      assertThat(offsets).containsExactly(0L, 0L, 1L, 1L, 0L, 2L, 1L, 3L);
+      assertThat(offsets).containsExactly(0L, 0L, 1L, 1L, 0L, 2L, 1L, -1L, 3L);
       assertThat(LocalCluster.read(client, topic)).containsExactly("a", "b", "c", "d");
     }
   }

@@ -192,15 +192,9 @@ public final class BatchAppend {
         .thenApply(stored -> ack(partition.id(), stored.orElseThrow(() -> refusal)));
   }
 
-  /**
-   * A refusal aborts a transaction. And without fingerprints, the new batch of a Kafka client that
-   * uses a sequence again would pass for a stored one.
-   */
+  /** A refusal aborts a transaction. Without fingerprints, other events could pass for these. */
   private boolean mayBeStored() {
-    return producer != null
-        && batch.hasFirstSequence()
-        && !isTransactional()
-        && (hasFingerprints() || !KafkaBatch.isIn(batch.getEncoded()));
+    return producer != null && batch.hasFirstSequence() && !isTransactional() && hasFingerprints();
   }
 
   private boolean hasFingerprints() {

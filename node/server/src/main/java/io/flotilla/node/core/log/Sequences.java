@@ -65,12 +65,9 @@ public final class Sequences {
     List<ProducerBatch> kept = known.getBatchesList();
     int first = append.getFirstSequence();
     int last = plus(first, append.getBatch().getEventCount() - 1);
-    // In a transaction, one of two different batches is a late one of an aborted transaction.
-    boolean mayUseAgain = append.getKafkaFingerprint() != 0 && !append.hasTransaction();
-    boolean usedAgain = false;
+    boolean sameNumbers = false;
     for (ProducerBatch batch : kept) {
-      boolean sameNumbers = batch.getFirstSequence() == first && batch.getLastSequence() == last;
-      usedAgain |= sameNumbers && mayUseAgain;
+      sameNumbers = batch.getFirstSequence() == first && batch.getLastSequence() == last;
       if (sameNumbers && mayBeSame(batch, append.getFingerprint())) {
         return AppendOutcome.newBuilder()
             .setDuplicate(true)
@@ -79,6 +76,10 @@ public final class Sequences {
             .build();
       }
     }
+    // Only the newest batch's numbers, so that a late one cannot move the expected sequence back.
+    // In a transaction, one of two different batches is a late one of an aborted transaction.
+    boolean usedAgain =
+        sameNumbers && append.getKafkaFingerprint() != 0 && !append.hasTransaction();
     int expected = plus(kept.get(kept.size() - 1).getLastSequence(), 1);
     if (first == expected || usedAgain || (append.getSequenceGaps() && isBefore(expected, first))) {
       return null;

@@ -45,6 +45,13 @@ class ProducerTest {
     throw new AssertionError("it succeeded");
   }
 
+  /** Has a short timeout. A patient producer goes first, since a JVM's first call is slow. */
+  private Producer hasty() {
+    get(client.producer().publish("t", 2, Event.of("warm")));
+    return client.producer(
+        ProducerOptions.builder().deliveryTimeout(Duration.ofSeconds(2)).build());
+  }
+
   private List<String> values(int partition) {
     List<String> values = new ArrayList<>();
     SubscribeOptions options =
@@ -188,9 +195,7 @@ class ProducerTest {
 
   @Test
   void anUnknownOutcomeIsReportedAndLaterEventsFenceLateCopies() {
-    ProducerOptions hasty =
-        ProducerOptions.builder().deliveryTimeout(Duration.ofMillis(400)).build();
-    try (Producer producer = client.producer(hasty)) {
+    try (Producer producer = hasty()) {
       get(producer.publish("t", 0, Event.of("a")));
       cluster.next(new Fault.Swallow());
       FlotillaClientException unknown = failure(producer.publish("t", 0, Event.of("b")));
@@ -200,14 +205,12 @@ class ProducerTest {
     assertThat(values(0)).containsExactly("a", "b", "c");
     assertThat(cluster.stored("t", 0))
         .extracting(batch -> batch.getProducerId() + "/" + batch.getProducerEpoch())
-        .containsExactly("1/0", "1/0", "1/1");
+        .containsExactly("2/0", "2/0", "2/1");
   }
 
   @Test
   void aClusterThatIsDownIsReportedAsUnreachable() {
-    ProducerOptions hasty =
-        ProducerOptions.builder().deliveryTimeout(Duration.ofMillis(600)).build();
-    try (Producer producer = client.producer(hasty)) {
+    try (Producer producer = hasty()) {
       get(producer.publish("t", 0, Event.of("a")));
       cluster.node(1).stop();
       cluster.node(2).stop();

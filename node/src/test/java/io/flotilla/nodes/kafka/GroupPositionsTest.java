@@ -33,6 +33,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -170,14 +171,16 @@ class GroupPositionsTest {
     }
   }
 
-  /** A static member never leaves, so its restart counts as a crash. */
-  @Test
-  void aCrashBeforeTheFirstOffsetFetchSkipsNothing() throws Exception {
-    create(admin, "early", 1);
-    publish(cluster, "early", 0, "old");
-    try (var member = consumer("early", "classic", "group.instance.id", "a")) {
+  /** A static member never leaves, so it stops as in a crash. An operator may then remove it. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCrashBeforeTheFirstOffsetFetchSkipsNothing(boolean removed) throws Exception {
+    String topic = "early-" + removed;
+    create(admin, topic, 1);
+    publish(cluster, topic, 0, "old");
+    try (var member = consumer(topic, "classic", "group.instance.id", "a")) {
       member.subscribe(
-          List.of("early"),
+          List.of(topic),
           new ConsumerRebalanceListener() {
             @Override
             public void onPartitionsRevoked(Collection<TopicPartition> none) {}
@@ -189,10 +192,14 @@ class GroupPositionsTest {
           });
       assertThatThrownBy(() -> positions(member)).hasRootCauseMessage("crash");
     }
-    publish(cluster, "early", 0, "new");
+    publish(cluster, topic, 0, "new");
+    if (removed) {
+      var all = new RemoveMembersFromConsumerGroupOptions();
+      admin.removeMembersFromConsumerGroup(topic, all).all().get();
+    }
 
-    try (var member = consumer("early", "classic", "group.instance.id", "a")) {
-      member.subscribe(List.of("early"));
+    try (var member = consumer(topic, "classic", "group.instance.id", "a")) {
+      member.subscribe(List.of(topic));
       assertThat(positions(member)).containsExactly(1L);
     }
   }

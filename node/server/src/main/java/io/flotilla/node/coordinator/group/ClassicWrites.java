@@ -1,6 +1,7 @@
 package io.flotilla.node.coordinator.group;
 
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
 import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.state.v1.RemovalReason;
@@ -24,8 +25,10 @@ final class ClassicWrites {
   private final GroupShard shard;
   private final Runnable wake;
 
-  /** The answers to members that left, by id. They wait for the removal. */
-  private final Map<String, CompletableFuture<KafkaCallResponse>> leaving = new HashMap<>();
+  private record Leaving(RemovalReason reason, CompletableFuture<KafkaCallResponse> answer) {}
+
+  /** The members that left, by id. Their answers wait for the removal. */
+  private final Map<String, Leaving> leaving = new HashMap<>();
 
   boolean inFlight;
 
@@ -39,8 +42,9 @@ final class ClassicWrites {
   }
 
   /** Completes when the stored group no longer has the member. */
-  CompletableFuture<KafkaCallResponse> left(String memberId) {
-    return leaving.computeIfAbsent(memberId, id -> new CompletableFuture<>());
+  CompletableFuture<KafkaCallResponse> left(String memberId, RemovalReason reason) {
+    return leaving.computeIfAbsent(memberId, _ -> new Leaving(reason, new CompletableFuture<>()))
+        .answer;
   }
 
   /** Removes the stored members that are not among these. */
@@ -49,7 +53,9 @@ final class ClassicWrites {
     gone.keySet().removeAll(memberIds);
     for (String id : List.copyOf(leaving.keySet())) {
       if (!gone.containsKey(id)) {
-        Objects.requireNonNull(leaving.remove(id)).complete(KafkaCallResponse.getDefaultInstance());
+        Objects.requireNonNull(leaving.remove(id))
+            .answer
+            .complete(KafkaCallResponse.getDefaultInstance());
       }
     }
     if (!gone.isEmpty() && shard.nowMs() >= retryMs) {
@@ -64,26 +70,30 @@ final class ClassicWrites {
   }
 
   private RemovalReason reason(MemberState row) {
-    return leaving.containsKey(row.getMemberId())
-        ? RemovalReason.REMOVAL_REASON_LEFT
-        : RemovalReason.REMOVAL_REASON_EXPIRED;
+    Leaving left = leaving.get(row.getMemberId());
+    return left == null ? RemovalReason.REMOVAL_REASON_EXPIRED : left.reason;
+  }
+
+  static RemovalReason reason(KafkaCallRequest leave) {
+    return leave.getRemoval()
+        ? RemovalReason.REMOVAL_REASON_REQUESTED
+        : RemovalReason.REMOVAL_REASON_LEFT;
   }
 
   void await(CompletableFuture<?> write) {
     inFlight = true;
     var unused =
-        write.whenComplete(
-            (done, fault) -> {
-              inFlight = false;
-              if (fault != null) {
-                LOG.warn(
-                    "could not store members consumerGroup={}: {}",
-                    group,
-                    GroupShard.rejection(fault).getMessage());
-                retryMs = shard.nowMs() + GroupShard.RETRY_MS;
-              }
-              wake.run();
-            });
+        write.whenComplete((done, fault) -> {
+          inFlight = false;
+          if (fault != null) {
+            LOG.warn(
+                "could not store members consumerGroup={}: {}",
+                group,
+                GroupShard.rejection(fault).getMessage());
+            retryMs = shard.nowMs() + GroupShard.RETRY_MS;
+          }
+          wake.run();
+        });
   }
 
   boolean isIdle() {
@@ -91,7 +101,7 @@ final class ClassicWrites {
   }
 
   void abandon(FlotillaException why) {
-    leaving.values().forEach(one -> one.completeExceptionally(why));
+    leaving.values().forEach(one -> one.answer.completeExceptionally(why));
     leaving.clear();
   }
 }

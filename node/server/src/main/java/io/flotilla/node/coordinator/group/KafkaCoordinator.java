@@ -338,7 +338,7 @@ final class KafkaCoordinator {
         && MemberRows.isClassic(row.getKafka())
         && Owners.mayUse(request.getOwner(), row.getOwner())) {
       return shard
-          .remove(request.getGroup(), row, RemovalReason.REMOVAL_REASON_LEFT)
+          .remove(request.getGroup(), row, ClassicWrites.reason(request))
           .thenApply(done -> KafkaCallResponse.getDefaultInstance());
     }
     throw shard.members(request.getGroup()).isEmpty()

@@ -299,6 +299,18 @@ class ChangedTopicTest {
     }
   }
 
+  @Test
+  void aProducerCanUseAPartitionAsSoonAsAnotherClientHasAddedIt() {
+    create("added");
+    try (FlotillaClient other = proxied()) {
+      var producer = other.producer();
+      for (int partition = 0; partition < 4; partition++) {
+        assertThat(producer.publish("added", partition, Event.of("a")).join().offset()).isZero();
+        grow("added", partition + 2);
+      }
+    }
+  }
+
   private static FlotillaClient proxied() {
     return FlotillaClient.builder(cluster.servers().get(0)).routeToLeaders(false).build();
   }
@@ -309,7 +321,6 @@ class ChangedTopicTest {
 
   private static void grow(String topic, int partitions) {
     client.admin().alterTopic(TopicChange.of(topic, TopicSettings.NONE).withPartitions(partitions));
-    client.admin().describeTopic(topic); // The client knows the new count now.
   }
 
   private static void publish(String topic, int partition, String... values) {

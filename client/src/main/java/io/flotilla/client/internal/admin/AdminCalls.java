@@ -195,7 +195,11 @@ public final class AdminCalls implements Admin {
             .setSkipBackup(change.skipBackup())
             .setAllowReorder(change.allowReorder())
             .build();
-    return Wire.topic(admin(stub -> stub.alterTopic(request), Repeat.IDEMPOTENT).getTopic());
+    Topic altered = admin(stub -> stub.alterTopic(request), Repeat.IDEMPOTENT).getTopic();
+    if (change.partitions() > 0 && !change.validateOnly()) {
+      topology.learn(altered); // The node that is asked next may not know the new partitions yet.
+    }
+    return Wire.topic(altered);
   }
 
   @Override

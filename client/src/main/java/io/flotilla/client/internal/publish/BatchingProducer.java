@@ -98,7 +98,7 @@ public final class BatchingProducer implements Producer {
               + BatchLimits.MESSAGE_BYTES_MAX);
     }
     try {
-      int partitions = partitions(topic);
+      int partitions = partitions(topic, given == null ? 0 : given);
       if (given != null && (given < 0 || given >= partitions)) {
         return refused(
             ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND,
@@ -232,9 +232,10 @@ public final class BatchingProducer implements Producer {
     return shorter ? second : other;
   }
 
-  private int partitions(String topic) {
+  /** Asks the cluster unless the topic is known to have a partition, which may be new. */
+  private int partitions(String topic, int needed) {
     int known = context.topology().partitions(topic);
-    return known > 0
+    return known > Math.max(0, needed)
         ? known
         : admin.describeToPublish(topic, options.maxBlock()).getPartitionCount();
   }

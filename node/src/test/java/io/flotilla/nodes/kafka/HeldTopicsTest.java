@@ -9,13 +9,16 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.flotilla.client.KeyPartition;
 import io.flotilla.node.bucket.FaultyBucket;
+import io.flotilla.nodes.fixture.ClusterFixture;
+import io.flotilla.nodes.fixture.StubProducer;
 import io.flotilla.nodes.work.StubWorker;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.v1.DescribeGroupRequest;
 import io.flotilla.proto.v1.GroupAdminServiceGrpc;
 import io.flotilla.proto.v1.Nack;
 import io.flotilla.proto.v1.OpenProducerRequest;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
-import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.ReceiveRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DeleteRecordsOptions;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -172,22 +176,34 @@ class HeldTopicsTest {
 
   @ParameterizedTest
   @CsvSource({"--set=cleanup=compact, --partitions=7", "--partitions=7, --set=cleanup=compact"})
-  void aProducerThatIsOlderThanThePartitionsOfACompactedTopicUsesThem(String first, String then)
-      throws Exception {
+  void aProducerThatIsOlderThanThePartitionsOfACompactedTopicIsOpenedAgain(
+      String first, String then) throws Exception {
     String topic = "grown-" + first.length();
     run(0, "topic create " + topic + " --partitions 1");
     var producers = ProducerServiceGrpc.newBlockingStub(cluster.nodes.channel(1));
-    var old = producers.openProducer(OpenProducerRequest.getDefaultInstance()).getProducer();
+    var named = OpenProducerRequest.newBuilder().setName(topic).setInstance(7).build();
+    List<OpenProducerRequest> opens = List.of(OpenProducerRequest.getDefaultInstance(), named);
+    Function<OpenProducerRequest, StubProducer> open =
+        request -> new StubProducer(producers, producers.openProducer(request).getProducer());
+    var old = opens.stream().map(open).toList();
     run(0, "topic alter %s %s --yes".formatted(topic, first));
     run(0, "topic alter %s %s --yes".formatted(topic, then));
-    var request = PublishRequest.newBuilder().setTopic(topic).setProducer(old).setFirstSequence(0);
-    request.addEventsBuilder().setKey(ByteString.copyFromUtf8("a"));
+    var event = Event.newBuilder().setKey(ByteString.copyFromUtf8("a"));
 
-    var unused = producers.publish(request.build());
+    for (StubProducer one : old) {
+      var request = one.request(topic, 0).addEvents(event).build();
+      assertThat(ClusterFixture.rejection(() -> producers.publish(request)).reason())
+          .isEqualTo(ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER);
+    }
+    for (OpenProducerRequest again : opens) {
+      var request = open.apply(again).request(topic, 0).addEvents(event);
+      var unused = producers.publish(request.build());
+    }
 
     int hashed = KeyPartition.of("a".getBytes(UTF_8), 7);
     assertThat(hashed).isNotZero();
-    assertThat(end(new TopicPartition(topic, hashed))).isEqualTo(1);
+    assertThat(end(new TopicPartition(topic, hashed))).isEqualTo(2);
+    assertThat(end(new TopicPartition(topic, 0))).isZero();
   }
 
   @Test

@@ -2,13 +2,17 @@ package io.flotilla.nodes.kafka;
 
 import static io.flotilla.nodes.fixture.ClusterFixture.event;
 import static io.flotilla.nodes.fixture.ClusterFixture.rejection;
+import static io.flotilla.proto.state.v1.Cleanup.CLEANUP_COMPACT;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_EVENT_TOO_LARGE;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_MISSING_KEY;
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_SEQUENCE_GAP;
+import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.hash.Hashing;
+import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.Murmur2;
 import io.flotilla.client.Cleanup;
 import io.flotilla.client.FlotillaClient;
@@ -18,14 +22,20 @@ import io.flotilla.client.TopicSettings;
 import io.flotilla.nodes.fixture.LocalCluster;
 import io.flotilla.nodes.fixture.Responses;
 import io.flotilla.nodes.fixture.StubProducer;
+import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.types.v1.Compression;
+import io.flotilla.proto.types.v1.EventList;
 import io.flotilla.proto.v1.OpenPublish;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.flotilla.proto.v1.PublishBatch;
+import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishStreamRequest;
 import io.flotilla.proto.v1.PublishStreamResponse;
 import io.flotilla.proto.v1.ScheduleEventRequest;
 import io.flotilla.proto.v1.ScheduleServiceGrpc;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.header.Header;
@@ -82,13 +92,17 @@ class RetriedEventsTest {
   }
 
   private PublishStreamResponse streamed(int node, int sequence, String value) {
+    var batch = PublishBatch.newBuilder().setTopic(topic).setFirstSequence(sequence);
+    batch.getEventsBuilder().addEvents(event(value));
+    return streamed(node, batch);
+  }
+
+  private PublishStreamResponse streamed(int node, PublishBatch.Builder batch) {
     Responses<PublishStreamRequest, PublishStreamResponse> responses = new Responses<>();
     var stream = ProducerServiceGrpc.newStub(cluster.nodes.channel(node)).publishStream(responses);
     var request = PublishStreamRequest.newBuilder();
     stream.onNext(request.setOpen(OpenPublish.newBuilder().setResume(producer.session())).build());
-    var batch = request.getBatchBuilder().setTopic(topic).setFirstSequence(sequence);
-    batch.getEventsBuilder().addEvents(event(value));
-    stream.onNext(request.build());
+    stream.onNext(request.setBatch(batch).build());
     stream.onCompleted();
     return responses.awaitEnd().stream().filter(r -> r.hasAck() || r.hasReject()).findAny().get();
   }
@@ -113,6 +127,58 @@ class RetriedEventsTest {
       }
     }
     assertThat(LocalCluster.read(client, topic)).hasSize(21);
+  }
+
+  /** As if the events had arrived between the check that the topic is empty and its change. */
+  private void growAndCompact() {
+    client.admin().alterTopic(TopicChange.of(topic, TopicSettings.NONE).withPartitions(7));
+    var command = MetadataCommand.newBuilder();
+    command.getAlterTopicBuilder().setName(topic).getSetBuilder().setCleanup(CLEANUP_COMPACT);
+    cluster.nodes.router(1).propose(command.build(), Duration.ofSeconds(30), null).join();
+    tighten(TopicSettings.NONE.withCleanup(Cleanup.COMPACT));
+  }
+
+  private PublishRequest keyed() {
+    var request = producer.request(topic, 0);
+    for (int key = 0; key < 20; key++) {
+      request.addEvents(event("v").toBuilder().setKey(event("" + key).getValue()));
+    }
+    return request.build();
+  }
+
+  @Test
+  void aRequestThatRacedWithAddedPartitionsIsStoredOnce() {
+    var first = stub(1).publish(keyed());
+
+    growAndCompact();
+
+    for (int node : NODES) {
+      assertThat(stub(node).publish(keyed()))
+          .isEqualTo(first.toBuilder().setDuplicate(true).build());
+      var next = keyed().toBuilder().setFirstSequence(20).build();
+      assertThat(rejection(() -> stub(node).publish(next)).reason())
+          .isEqualTo(ERROR_REASON_UNKNOWN_PRODUCER);
+    }
+    assertThat(LocalCluster.read(client, topic)).hasSize(20);
+  }
+
+  @Test
+  void suchARequestIsFinishedIfAPartOfItIsStored() {
+    var all = EventList.newBuilder().addAllEvents(keyed().getEventsList()).build();
+    var first =
+        all.getEventsList().stream()
+            .filter(one -> Murmur2.partition(one.getKey().toByteArray(), 3) == 0)
+            .map(one -> one.toBuilder().setTimestampUnixMs(System.currentTimeMillis()).build())
+            .toList();
+    var part = PublishBatch.newBuilder().setTopic(topic).setFirstSequence(0);
+    part.setFingerprint(Hashing.crc32c().hashBytes(all.toByteArray()).asInt() | 1);
+    part.setEncoded(BatchCodec.encode(first, Compression.COMPRESSION_NONE));
+    assertThat(streamed(1, part).hasAck()).isTrue();
+
+    growAndCompact();
+
+    assertThat(stub(2).publish(keyed()).getPositionsList()).hasSize(20);
+    assertThat(LocalCluster.read(client, topic)).hasSize(20);
   }
 
   @Test

@@ -28,7 +28,7 @@ class FeatureLevelTest {
           Map.entry("MetadataCommand.alter_cluster_settings", 4),
           Map.entry("CreateTopic.follows_nodes", 4),
           Map.entry("AlterTopic.may_have_events", 4),
-          Map.entry("AlterTopic.is_empty", 4),
+          Map.entry("OpenNamedProducer.all_partitions", 4),
           Map.entry("AlterAccess.moves_rules", 4),
           Map.entry("AlterAccess.moves_passwords", 4),
           Map.entry("AccessState.moved_rules", 4),
@@ -44,9 +44,9 @@ class FeatureLevelTest {
       checkAtEachLevel(name(field), MetadataCommand.newBuilder().setField(field, empty).build());
     }
     checkAtEachLevel(
-        "AlterTopic.is_empty",
+        "AlterTopic.may_have_events",
         MetadataCommand.newBuilder()
-            .setAlterTopic(AlterTopic.newBuilder().setIsEmpty(true))
+            .setAlterTopic(AlterTopic.newBuilder().setMayHaveEvents(true))
             .build());
   }
 

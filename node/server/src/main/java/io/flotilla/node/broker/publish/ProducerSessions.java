@@ -3,9 +3,11 @@ package io.flotilla.node.broker.publish;
 import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.Retrying;
+import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.ProducerIdentity;
 import io.flotilla.node.router.ProducerIds;
+import io.flotilla.node.router.Router;
 import io.flotilla.proto.state.v1.OpenNamedProducer;
 import io.flotilla.proto.v1.OpenProducerRequest;
 import io.flotilla.proto.v1.ProducerSession;
@@ -20,7 +22,8 @@ public final class ProducerSessions {
 
   /** Opens a producer for the caller, whose permission on the name has been checked. */
   static CompletableFuture<ProducerIdentity> open(
-      ProducerIds ids, OpenProducerRequest request, RequestContext context) {
+      Router router, OpenProducerRequest request, RequestContext context) {
+    ProducerIds ids = router.producerIds();
     PublishChecks.producerName(request.getName());
     long owner = context.caller().owner();
     if (request.getName().isEmpty()) {
@@ -41,6 +44,9 @@ public final class ProducerSessions {
             .setInstance(request.getInstance())
             .setReopen(request.getReopen())
             .setHeldEpoch(request.getReopen() ? request.getHeldEpoch() : 0)
+            .setAllPartitions(
+                !request.getExplicitPartitions()
+                    && router.image().featureLevel() >= FeatureLevel.SAFE_DEFAULTS)
             .build(),
         context.left(),
         context.payer(),

@@ -56,7 +56,7 @@ public final class PublishApi {
     return call.serve(
         request,
         context ->
-            ProducerSessions.open(node.router().producerIds(), request, context)
+            ProducerSessions.open(node.router(), request, context)
                 .thenApply(ProducerSessions::session)
                 .thenApply(
                     opened -> OpenProducerResponse.newBuilder().setProducer(opened).build()));

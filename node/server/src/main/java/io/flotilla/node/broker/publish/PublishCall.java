@@ -1,5 +1,6 @@
 package io.flotilla.node.broker.publish;
 
+import com.google.common.collect.Maps;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.Murmur2;
 import io.flotilla.node.broker.intake.Encoding;
@@ -8,6 +9,7 @@ import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.Retrying;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.router.ProducerIdentity;
@@ -15,6 +17,7 @@ import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.TraceContext;
 import io.flotilla.node.trace.TraceSpan;
 import io.flotilla.node.trace.Traces;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.PartitionOffset;
@@ -51,6 +54,8 @@ public final class PublishCall {
 
   /** An error must fit into gRPC's headers. */
   private static final int PARTITIONS_NAMED_MAX = 200;
+
+  private static final String STORED_PARTITIONS = "stored_partitions";
 
   private final BatchAppend.Sender sender;
   private final PublishProxies proxies;
@@ -104,7 +109,11 @@ public final class PublishCall {
     List<Event> events =
         Encoding.complete(
             request.getEventsList(), Time.SYSTEM.unixMs(), context.trace(), topic, limits);
-    int[] placed = place(request, topic, events);
+    int count =
+        request.hasProducer()
+            ? topic.partitionCountFor(producer(request).serial(router.image().producers()))
+            : topic.partitionCount();
+    int[] placed = place(request, topic, events, count);
     Map<Integer, List<Event>> shares = new LinkedHashMap<>();
     for (int i = 0; i < placed.length; i++) {
       shares.computeIfAbsent(placed[i], p -> new ArrayList<>()).add(events.get(i));
@@ -118,14 +127,48 @@ public final class PublishCall {
       if (!request.hasProducer()) {
         throw refusal;
       }
-      shares.forEach((partition, share) ->
-          encoded.put(partition, EventBatch.newBuilder().setEventCount(share.size()).build()));
-      return send(request, topic, placed, encoded, TraceSpan.NONE, refusal);
+      return storedOr(refusal, request, topic, placed, shares);
+    }
+    if (strandsKeys(request, topic, count)) {
+      return storedOr(outdated(topic), request, topic, placed, shares)
+          .exceptionallyCompose(fault ->
+              // A new producer would repeat the stored parts, so this one finishes the request.
+              StatusMapper.rejection(fault).metadata().containsKey(STORED_PARTITIONS)
+                  ? send(request, topic, placed, encoded, TraceSpan.NONE, null)
+                  : CompletableFuture.failedFuture(fault));
     }
     TraceContext parent =
         context.trace() == null && traces.on() ? EventTraces.sampled(events) : context.trace();
     TraceSpan span = traces.publish(parent, topic.name(), events.size());
     return send(request, topic, placed, encoded, span, null);
+  }
+
+  /** With an earlier partition count, keys would go where no other producer's tombstone does. */
+  private boolean strandsKeys(PublishRequest request, TopicInfo topic, int count) {
+    return count < topic.partitionCount()
+        && !request.hasPartition()
+        && topic.compacts()
+        && router.image().featureLevel() >= FeatureLevel.SAFE_DEFAULTS;
+  }
+
+  private static FlotillaException outdated(TopicInfo topic) {
+    return new FlotillaException(
+        ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER,
+        "the compacted topic \"%s\" has got partitions since this producer was opened"
+            .formatted(topic.name()));
+  }
+
+  /** Stores nothing, but answers a retry of what is stored. */
+  private CompletableFuture<PublishResponse> storedOr(
+      FlotillaException refusal,
+      PublishRequest request,
+      TopicInfo topic,
+      int[] placed,
+      Map<Integer, List<Event>> shares) {
+    Map<Integer, EventBatch> counts =
+        Maps.transformValues(
+            shares, share -> EventBatch.newBuilder().setEventCount(share.size()).build());
+    return send(request, topic, placed, counts, TraceSpan.NONE, refusal);
   }
 
   /**
@@ -146,13 +189,16 @@ public final class PublishCall {
     CompletableFuture<Void> all =
         CompletableFuture.allOf(running.toArray(CompletableFuture<?>[]::new));
     AppendTrace.endWith(span, all);
-    return (refusal == null ? all : Repeats.storedOr(refusal, all))
-        .handle((done, fault) -> {
-          if (fault != null) {
-            throw namingStored(StatusMapper.rejection(fault), running);
-          }
-          return responseFor(topic, placed, running);
-        });
+    return all.handle((done, fault) -> {
+      if (fault != null) {
+        throw namingStored(
+            refusal == null
+                ? StatusMapper.rejection(fault)
+                : Repeats.unansweredOr(refusal, running),
+            running);
+      }
+      return responseFor(topic, placed, running);
+    });
   }
 
   /** A request is not atomic across partitions, so its error says which parts need no retry. */
@@ -168,7 +214,7 @@ public final class PublishCall {
       return why;
     }
     Map<String, String> metadata = new HashMap<>(why.metadata());
-    metadata.put("stored_partitions", stored);
+    metadata.put(STORED_PARTITIONS, stored);
     String message = why.getMessage() + "; the request's events are stored only in some partitions";
     return new FlotillaException(why.reason(), message, metadata, why.leader(), why.retryAfter());
   }
@@ -188,12 +234,8 @@ public final class PublishCall {
   }
 
   /** The partition of each event. A retry of a request with a sequence gets the same partitions. */
-  private int[] place(PublishRequest request, TopicInfo topic, List<Event> events) {
+  private int[] place(PublishRequest request, TopicInfo topic, List<Event> events, int count) {
     int[] placed = new int[events.size()];
-    int count =
-        request.hasProducer()
-            ? topic.partitionCountFor(producer(request).serial(router.image().producers()))
-            : topic.partitionCount();
     int keyless =
         request.hasProducer()
             ? Math.floorMod(

@@ -83,13 +83,11 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
 
     windows.join(context.caller().name(), windowChanged);
     register();
-    serial.execute(
-        () -> {
-          alarm =
-              CallThreads.after(config.firstMessageMax().toMillis(), serial, this::failIfNoRequest);
-          keepAlive(PublishStreamResponse::getDefaultInstance);
-          ask(1);
-        });
+    serial.execute(() -> {
+      alarm = CallThreads.after(config.firstMessageMax().toMillis(), serial, this::failIfNoRequest);
+      keepAlive(PublishStreamResponse::getDefaultInstance);
+      ask(1);
+    });
     return this;
   }
 
@@ -98,21 +96,19 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
     quota.received(request);
     long heapBytes = transport.keepRequest();
     boolean fits = transport.requestFits();
-    serial.execute(
-        () -> {
-          asked--;
-          receive(request, heapBytes, fits);
-          pump();
-        });
+    serial.execute(() -> {
+      asked--;
+      receive(request, heapBytes, fits);
+      pump();
+    });
   }
 
   @Override
   public void onCompleted() {
-    serial.execute(
-        () -> {
-          halfClosed = true;
-          pump();
-        });
+    serial.execute(() -> {
+      halfClosed = true;
+      pump();
+    });
   }
 
   private void receive(PublishStreamRequest request, long heapBytes, boolean fits) {
@@ -160,18 +156,16 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
             .setExplicitPartitions(true)
             .build();
     var unused =
-        ProducerSessions.open(node.router().producerIds(), request, context)
-            .whenComplete(
-                (identity, thrown) ->
-                    serial.execute(
-                        () -> {
-                          if (thrown != null) {
-                            fail(thrown);
-                          } else {
-                            opened(identity);
-                            pump();
-                          }
-                        }));
+        ProducerSessions.open(node.router(), request, context)
+            .whenComplete((identity, thrown) ->
+                serial.execute(() -> {
+                  if (thrown != null) {
+                    fail(thrown);
+                  } else {
+                    opened(identity);
+                    pump();
+                  }
+                }));
   }
 
   private void opened(@Nullable ProducerIdentity producer) {
@@ -189,13 +183,12 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
   }
 
   private void windowChanged() {
-    serial.execute(
-        () -> {
-          if (routing != null && !writer.ended()) {
-            windowDue = true;
-            pump();
-          }
-        });
+    serial.execute(() -> {
+      if (routing != null && !writer.ended()) {
+        windowDue = true;
+        pump();
+      }
+    });
   }
 
   /**

@@ -42,6 +42,17 @@ public final class Repeats {
     });
   }
 
+  /** Likewise for the parts of a request, which are done. One without an answer may be stored. */
+  static FlotillaException unansweredOr(
+      FlotillaException refusal, List<? extends CompletableFuture<?>> parts) {
+    return parts.stream()
+        .filter(CompletableFuture::isCompletedExceptionally)
+        .map(part -> StatusMapper.rejection(part.exceptionNow()))
+        .filter(why -> ErrorClass.isTransient(why.reason()))
+        .findFirst()
+        .orElse(refusal);
+  }
+
   /** Of a batch as its producer sent it. */
   static int fingerprint(PublishBatch batch) {
     if (batch.getFingerprint() != 0) {

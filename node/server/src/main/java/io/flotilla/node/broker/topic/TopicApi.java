@@ -175,7 +175,7 @@ public final class TopicApi {
           if (!empty) {
             throw SettingRules.strandedKeys(topic);
           }
-          return change.toBuilder().setIsEmpty(known).build();
+          return change;
         });
   }
 

@@ -110,10 +110,13 @@ record ProducerCommands(MetadataState state) {
     }
     NamedProducerState.Builder next = known.toBuilder().setEpoch(known.getEpoch() + 1);
     ProducerImage producers = state.producers();
-    if (sameInstance && producers.key(known.getSerial()) != 0) {
+    boolean old = known.getSerial() < producers.freshSerial();
+    if (sameInstance
+        && producers.key(known.getSerial()) != 0
+        && !(old && command.getAllPartitions())) {
       return next;
     }
-    if (known.getSerial() < producers.freshSerial() || known.getOwner() != command.getOwner()) {
+    if (old || known.getOwner() != command.getOwner()) {
       next.setSerial(take(1, batch));
     }
     return next.setFirstEpoch(next.getEpoch());

@@ -196,9 +196,6 @@ record TopicCommands(MetadataState state) {
       if (added > 0) {
         grow(topic, command, row, batch);
       }
-      if (command.getIsEmpty()) {
-        row.getGrowthsBuilderList().forEach(PartitionGrowth.Builder::clearNextProducerSerial);
-      }
       state.putTopic(row.build(), batch);
       state.raiseRevision(batch);
     }

@@ -12,7 +12,9 @@ import io.flotilla.client.StartPosition;
 import io.flotilla.node.broker.group.GroupCalls;
 import io.flotilla.node.broker.group.OffsetEviction;
 import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
+import io.flotilla.node.router.ResumePoints;
 import io.flotilla.proto.internal.v1.Proposal;
 import io.flotilla.proto.state.v1.CommitOffset;
 import io.flotilla.proto.state.v1.MetadataCommand;
@@ -33,7 +35,6 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
-import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -160,25 +161,75 @@ class GroupPositionsTest {
     }
   }
 
-  @Test
-  void aProgramThatNeverCommitsGetsOnlyWhatCameWhileItWasStopped() throws Exception {
-    create(admin, "cache", 1);
-    for (long expected : List.of(0L, 0L, 1L)) {
-      try (var member = member("cache", "classic")) {
-        assertThat(positions(member)).containsExactly(expected);
+  /** As when its handler throws at the first event, again and again. */
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "consumer"})
+  void aMemberThatLeavesWithoutACommitIsNotDoneWithItsEvents(String protocol) throws Exception {
+    String topic = "left-" + protocol;
+    create(admin, topic, 1);
+    publish(cluster, topic, 0, "old");
+    for (int run = 0; run < 3; run++) {
+      try (var member = member(topic, protocol)) {
+        assertThat(positions(member)).containsExactly(1L);
       }
-      publish(cluster, "cache", 0, "v");
+      publish(cluster, topic, 0, "new");
     }
   }
 
-  /** A static member never leaves, so it stops as in a crash. An operator may then remove it. */
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "consumer"})
+  void newGroupsWithOneClientIdEachBeginAtThePresentEnd(String protocol) throws Exception {
+    String topic = "shared-" + protocol;
+    create(admin, topic, 1);
+    for (long end = 1; end <= 2; end++) {
+      publish(cluster, topic, 0, "old");
+      try (var member = consumer(topic + end, protocol, "client.id", "same")) {
+        member.subscribe(List.of(topic));
+        assertThat(positions(member)).containsExactly(end);
+      }
+    }
+  }
+
+  @Test
+  void aMemberWithoutACommitWaitsWhileTooManyOthersStart(@TempDir Path dir) throws Exception {
+    try (var busy = new KafkaCluster(1, dir);
+        Admin tool = busy.admin()) {
+      create(tool, "t", 1);
+      publish(busy, "t", 0, "old");
+      try (var before = busy.consumer("group.id", "t", "enable.auto.commit", false)) {
+        before.subscribe(List.of("t"));
+        assertThat(positions(before)).containsExactly(1L);
+      }
+      publish(busy, "t", 0, "new");
+      ResumePoints points = busy.nodes.router(1).resumePoints();
+      var start = new ResumePoints.Start("other", 1, 1);
+      for (long reader = 1; !points.isFull(); reader++) {
+        points.add(reader, new PartitionId(1, 0), start, ResumePoints.VALID);
+      }
+
+      try (RawMember member = new RawMember(new RawClient(busy.port(1)), "t")) {
+        await().until(() -> member.consumerHeartbeat("t").assignment() != null);
+        assertThat(fetchOffset(member.client, "t", true).errorCode())
+            .isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
+        busy.nodes.clock.advance(Duration.ofSeconds(35));
+        member.consumerHeartbeat("t");
+        busy.nodes.clock.advance(Duration.ofSeconds(35));
+
+        assertThat(committed(member.client, "t", true)).isEqualTo(-1);
+        assertThat(latest(member.client, "t")).isEqualTo(1);
+      }
+    }
+  }
+
+  /** A static member never leaves, so it stops as in a crash. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aCrashBeforeTheFirstOffsetFetchSkipsNothing(boolean removed) throws Exception {
-    String topic = "early-" + removed;
+  void aStopBeforeTheFirstOffsetFetchSkipsNothing(boolean leaves) throws Exception {
+    String topic = "early-" + leaves;
+    Object[] instance = leaves ? new Object[0] : new Object[] {"group.instance.id", "a"};
     create(admin, topic, 1);
     publish(cluster, topic, 0, "old");
-    try (var member = consumer(topic, "classic", "group.instance.id", "a")) {
+    try (var member = consumer(topic, "classic", instance)) {
       member.subscribe(
           List.of(topic),
           new ConsumerRebalanceListener() {
@@ -193,12 +244,8 @@ class GroupPositionsTest {
       assertThatThrownBy(() -> positions(member)).hasRootCauseMessage("crash");
     }
     publish(cluster, topic, 0, "new");
-    if (removed) {
-      var all = new RemoveMembersFromConsumerGroupOptions();
-      admin.removeMembersFromConsumerGroup(topic, all).all().get();
-    }
 
-    try (var member = consumer(topic, "classic", "group.instance.id", "a")) {
+    try (var member = consumer(topic, "classic", instance)) {
       member.subscribe(List.of(topic));
       assertThat(positions(member)).containsExactly(1L);
     }
@@ -340,6 +387,16 @@ class GroupPositionsTest {
   }
 
   private static long committed(RawClient reader, String name, boolean stable) throws IOException {
+    return fetchOffset(reader, name, stable)
+        .topics()
+        .getFirst()
+        .partitions()
+        .getFirst()
+        .committedOffset();
+  }
+
+  private static OffsetFetchResponseData fetchOffset(RawClient reader, String name, boolean stable)
+      throws IOException {
     var request = new OffsetFetchRequestData().setGroupId(name).setRequireStable(stable);
     request
         .topics()
@@ -347,8 +404,7 @@ class GroupPositionsTest {
             new OffsetFetchRequestData.OffsetFetchRequestTopic()
                 .setName(name)
                 .setPartitionIndexes(List.of(0)));
-    var topics = reader.call(7, request, OffsetFetchResponseData.class).topics();
-    return topics.getFirst().partitions().getFirst().committedOffset();
+    return reader.call(7, request, OffsetFetchResponseData.class);
   }
 
   private static Errors fetch(RawClient reader, String topic, long offset) throws IOException {

@@ -10,10 +10,13 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
 
 /**
@@ -37,7 +40,8 @@ public final class ResumePoints {
   /** A point that is pushed out while valid is kept for its whole topic, in steps of this time. */
   private static final long STEP_NANOS = Duration.ofSeconds(10).toNanos();
 
-  private static final int PUSHED_OUT_MAX = 50_000;
+  /** With this many, no further group may begin without a position until some have ended. */
+  static final int PUSHED_OUT_MAX = 50_000;
 
   /** Beyond this many groups, a point forgets those whose time is over. */
   private static final int GROUPS_KEPT = 16;
@@ -47,7 +51,7 @@ public final class ResumePoints {
 
   private record Key(long reader, PartitionId partition) {}
 
-  private record TopicKey(long reader, int topicId, long untilStep) {}
+  private record TopicKey(long reader, int topicId) {}
 
   /**
    * Why a consumer has no position.
@@ -68,8 +72,8 @@ public final class ResumePoints {
     volatile int bytes = POINT_BYTES;
   }
 
-  private final Map<TopicKey, Long> pushedOut =
-      CacheBuilder.newBuilder().maximumSize(PUSHED_OUT_MAX).<TopicKey, Long>build().asMap();
+  /** By the step in which they end. */
+  private final NavigableMap<Long, Map<TopicKey, Long>> pushedOut = new ConcurrentSkipListMap<>();
 
   /** A point outlasts its time, or a member that asks for its offsets again would renew it. */
   private final Map<Key, Point> points =
@@ -96,13 +100,22 @@ public final class ResumePoints {
     Key key = requireNonNull(gone.getKey());
     for (Timed one : requireNonNull(gone.getValue()).groups.values()) {
       if (isAhead(one.untilNanos)) {
-        pushedOut.merge(topicKey(key, one.untilNanos), one.start.unixMs, Math::min);
+        pushedOut
+            .computeIfAbsent(
+                Math.floorDiv(one.untilNanos, STEP_NANOS), _ -> new ConcurrentHashMap<>())
+            .merge(new TopicKey(key.reader, key.partition.topicId()), one.start.unixMs, Math::min);
       }
     }
   }
 
-  private static TopicKey topicKey(Key key, long untilNanos) {
-    return new TopicKey(key.reader, key.partition.topicId(), Math.floorDiv(untilNanos, STEP_NANOS));
+  private Collection<Map<TopicKey, Long>> stillPushedOut() {
+    pushedOut.headMap(Math.floorDiv(time.nanos(), STEP_NANOS)).clear();
+    return pushedOut.values();
+  }
+
+  /** No valid point is ever forgotten. So while this holds, whoever would need one has to wait. */
+  public boolean isFull() {
+    return stillPushedOut().stream().mapToInt(Map::size).sum() >= PUSHED_OUT_MAX;
   }
 
   /** Identifies a consumer on all its connections. */
@@ -176,9 +189,9 @@ public final class ResumePoints {
         }
       }
     }
-    long now = time.nanos();
-    for (long ahead = 0; ahead <= VALID.toNanos(); ahead += STEP_NANOS) {
-      unixMs = Math.min(unixMs, pushedOut.getOrDefault(topicKey(key, now + ahead), unixMs));
+    for (Map<TopicKey, Long> step : stillPushedOut()) {
+      unixMs =
+          Math.min(unixMs, step.getOrDefault(new TopicKey(reader, partition.topicId()), unixMs));
     }
     return unixMs == Long.MAX_VALUE ? 0 : unixMs;
   }

@@ -92,6 +92,20 @@ class ResumePointsTest {
   }
 
   @Test
+  void noValidPointIsForgotten() {
+    int readers = 4 * ResumePoints.PUSHED_OUT_MAX;
+    for (int reader = 0; reader < readers; reader++) {
+      points.add(reader, ID, new ResumePoints.Start("g", 1, 1_000), ResumePoints.VALID);
+    }
+
+    assertThat(IntStream.range(0, readers).mapToLong(one -> points.answer(one, ID, 1, _ -> false)))
+        .containsOnly(1_000L);
+    assertThat(points.isFull()).isTrue();
+    aheadMs = 70_000;
+    assertThat(points.isFull()).isFalse();
+  }
+
+  @Test
   void aPointThatComesLateEndsWithTheOthers() {
     points.add(7, ID, new ResumePoints.Start("g", 5, 1_000), Duration.ofSeconds(9));
     assertThat(ask(MEMBER)).isEqualTo(1_000);

@@ -52,9 +52,6 @@ public final class GroupLag {
    * commits there. Of a group with members, only the topics that they read count.
    */
   public static Set<PartitionId> discovered(ConsumerGroupState group, MetadataImage image) {
-    if (group.getUncommitted()) {
-      return Set.of(); // It may never commit.
-    }
     boolean empty = group.getIdleSinceUnixMs() != 0;
     Map<Integer, Integer> known = new HashMap<>();
     for (GroupTopic topic : empty ? group.getLeftList() : group.getTopicsList()) {

@@ -149,10 +149,11 @@ final class ClassicGroup implements LiveGroup {
     }
     round.setLeaderId(member.id());
     int generation = round.getGeneration();
-    return response.thenApply(joined ->
-        joined.getGroup().getGeneration() == generation
-            ? ClassicMembers.withoutAssigning(joined, before.id(), maySkip)
-            : joined);
+    return response.thenApply(
+        joined ->
+            joined.getGroup().getGeneration() == generation
+                ? ClassicMembers.withoutAssigning(joined, before.id(), maySkip)
+                : joined);
   }
 
   private boolean leads(ClassicMember member) {
@@ -243,15 +244,18 @@ final class ClassicGroup implements LiveGroup {
     // A member that gives up an offline partition would retry, and hold up the rebalance.
     boolean revoking = mayWithhold() && (phase == Phase.PREPARING || withholdsMore);
     return request.getCommit().getPartitionIdsList().stream()
-        .map(id ->
-            revoking && shard.isOffline(PartitionId.of(id)) ? 0 : stored.state().getGeneration())
+        .map(
+            id ->
+                revoking && shard.isOffline(PartitionId.of(id))
+                    ? 0
+                    : stored.state().getGeneration())
         .toList();
   }
 
   CompletableFuture<KafkaCallResponse> leave(KafkaCallRequest request) {
     ClassicMember member = members.leaving(request);
     remove(member);
-    return writes.left(member.id(), ClassicWrites.reason(request));
+    return writes.left(member.id());
   }
 
   private ClassicMember sender(KafkaCallRequest request) {
@@ -401,11 +405,12 @@ final class ClassicGroup implements LiveGroup {
     writes.await(
         shard
             .propose(name, owner, members.round(group, shard.metadata()))
-            .whenComplete((done, fault) -> {
-              if (phase != Phase.PREPARING && round.getGeneration() == group.getGeneration()) {
-                roundStored(included, fault);
-              }
-            }));
+            .whenComplete(
+                (done, fault) -> {
+                  if (phase != Phase.PREPARING && round.getGeneration() == group.getGeneration()) {
+                    roundStored(included, fault);
+                  }
+                }));
   }
 
   private void roundStored(List<ClassicMember> included, @Nullable Throwable fault) {

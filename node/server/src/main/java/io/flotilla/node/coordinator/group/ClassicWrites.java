@@ -1,7 +1,6 @@
 package io.flotilla.node.coordinator.group;
 
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
 import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.state.v1.RemovalReason;
@@ -25,10 +24,8 @@ final class ClassicWrites {
   private final GroupShard shard;
   private final Runnable wake;
 
-  private record Leaving(RemovalReason reason, CompletableFuture<KafkaCallResponse> answer) {}
-
-  /** The members that left, by id. Their answers wait for the removal. */
-  private final Map<String, Leaving> leaving = new HashMap<>();
+  /** The answers to members that left, by id. They wait for the removal. */
+  private final Map<String, CompletableFuture<KafkaCallResponse>> leaving = new HashMap<>();
 
   boolean inFlight;
 
@@ -42,9 +39,8 @@ final class ClassicWrites {
   }
 
   /** Completes when the stored group no longer has the member. */
-  CompletableFuture<KafkaCallResponse> left(String memberId, RemovalReason reason) {
-    return leaving.computeIfAbsent(memberId, _ -> new Leaving(reason, new CompletableFuture<>()))
-        .answer;
+  CompletableFuture<KafkaCallResponse> left(String memberId) {
+    return leaving.computeIfAbsent(memberId, id -> new CompletableFuture<>());
   }
 
   /** Removes the stored members that are not among these. */
@@ -53,9 +49,7 @@ final class ClassicWrites {
     gone.keySet().removeAll(memberIds);
     for (String id : List.copyOf(leaving.keySet())) {
       if (!gone.containsKey(id)) {
-        Objects.requireNonNull(leaving.remove(id))
-            .answer
-            .complete(KafkaCallResponse.getDefaultInstance());
+        Objects.requireNonNull(leaving.remove(id)).complete(KafkaCallResponse.getDefaultInstance());
       }
     }
     if (!gone.isEmpty() && shard.nowMs() >= retryMs) {
@@ -70,30 +64,26 @@ final class ClassicWrites {
   }
 
   private RemovalReason reason(MemberState row) {
-    Leaving left = leaving.get(row.getMemberId());
-    return left == null ? RemovalReason.REMOVAL_REASON_EXPIRED : left.reason;
-  }
-
-  static RemovalReason reason(KafkaCallRequest leave) {
-    return leave.getRemoval()
-        ? RemovalReason.REMOVAL_REASON_REQUESTED
-        : RemovalReason.REMOVAL_REASON_LEFT;
+    return leaving.containsKey(row.getMemberId())
+        ? RemovalReason.REMOVAL_REASON_LEFT
+        : RemovalReason.REMOVAL_REASON_EXPIRED;
   }
 
   void await(CompletableFuture<?> write) {
     inFlight = true;
     var unused =
-        write.whenComplete((done, fault) -> {
-          inFlight = false;
-          if (fault != null) {
-            LOG.warn(
-                "could not store members consumerGroup={}: {}",
-                group,
-                GroupShard.rejection(fault).getMessage());
-            retryMs = shard.nowMs() + GroupShard.RETRY_MS;
-          }
-          wake.run();
-        });
+        write.whenComplete(
+            (done, fault) -> {
+              inFlight = false;
+              if (fault != null) {
+                LOG.warn(
+                    "could not store members consumerGroup={}: {}",
+                    group,
+                    GroupShard.rejection(fault).getMessage());
+                retryMs = shard.nowMs() + GroupShard.RETRY_MS;
+              }
+              wake.run();
+            });
   }
 
   boolean isIdle() {
@@ -101,7 +91,7 @@ final class ClassicWrites {
   }
 
   void abandon(FlotillaException why) {
-    leaving.values().forEach(one -> one.answer.completeExceptionally(why));
+    leaving.values().forEach(one -> one.completeExceptionally(why));
     leaving.clear();
   }
 }

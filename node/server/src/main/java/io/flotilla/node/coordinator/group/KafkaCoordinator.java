@@ -338,7 +338,7 @@ final class KafkaCoordinator {
         && MemberRows.isClassic(row.getKafka())
         && Owners.mayUse(request.getOwner(), row.getOwner())) {
       return shard
-          .remove(request.getGroup(), row, ClassicWrites.reason(request))
+          .remove(request.getGroup(), row, RemovalReason.REMOVAL_REASON_LEFT)
           .thenApply(done -> KafkaCallResponse.getDefaultInstance());
     }
     throw shard.members(request.getGroup()).isEmpty()
@@ -406,7 +406,6 @@ final class KafkaCoordinator {
             .map(GroupTopic::getTopicId)
             .collect(Collectors.toSet());
     return state.getGeneration() >= shard.generationMin()
-        && !state.getUncommitted()
         && (!alone || state.getIdleSinceUnixMs() >= sinceMs)
         && request.getCommit().getTopicsList().stream()
             .allMatch(topic -> noted.contains(topic.getTopicId()));
@@ -474,7 +473,7 @@ final class KafkaCoordinator {
     List<Long> ids = request.getFetch().getPartitionIdsList();
     if (!state.hasWork()) {
       response.addAllTopics(KafkaPositions.starts(state, ids, shard.metadata()));
-      response.setUncommitted(state.getUncommitted()).setMemberFailed(state.getFailedUnixMs() != 0);
+      response.setBeginningUnixMs(KafkaPositions.beginningMs(image, shard.context.time().unixMs()));
     }
     if (state.hasKafka() && !image.members().isEmpty() && !ids.isEmpty()) {
       String clientId = request.getFetch().getClientId();

@@ -29,6 +29,9 @@ final class KafkaPositions {
   /** Clients look for new topics every 5 minutes, and a dead member stays for a while. */
   private static final long UNNOTICED_MS_MAX = Duration.ofMinutes(10).toMillis();
 
+  /** Members ask for their offsets sooner. A dead one's partitions move later, in all clients. */
+  private static final long BEGINNING_MS_MAX = Duration.ofSeconds(9).toMillis();
+
   private KafkaPositions() {}
 
   /** Marks the topics of a command that have appeared since the group subscribed. */
@@ -102,6 +105,15 @@ final class KafkaPositions {
       }
     }
     return starts;
+  }
+
+  /** A group is just beginning in the topics to which its present members have since subscribed. */
+  static long beginningMs(GroupImage group, long nowMs) {
+    long joinedMs =
+        group.members().values().stream()
+            .mapToLong(MemberState::getJoinedUnixMs)
+            .reduce(nowMs, Math::min);
+    return Math.max(joinedMs, nowMs - BEGINNING_MS_MAX);
   }
 
   /**

@@ -11,7 +11,6 @@ import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.state.v1.PartitionRef;
 import io.flotilla.proto.state.v1.ReleaseOwned;
-import io.flotilla.proto.state.v1.RemovalReason;
 import io.flotilla.proto.state.v1.RemoveMember;
 import io.flotilla.proto.state.v1.UpdateTopics;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -104,9 +103,6 @@ final class ConsumerGroup {
       member.target = before.target;
     } else if (instance != null) {
       takeOver(instance, member);
-      if (!instance.row().getKafka().getPaused()) {
-        UncommittedStart.fail(this, instance.row(), timeMs);
-      }
     }
     members.put(member.id(), member);
     if (instance != null) {
@@ -174,12 +170,9 @@ final class ConsumerGroup {
             : Math.max(known.getPartitions(), topic.getPartitions());
     GroupTopic before = remembered(topic.getTopicId());
     var next = topic.toBuilder().setPartitions(partitions).setFirstDiscovered(firstDiscovered);
-    // All events of a new topic are new to the group, also those from before it was noticed.
-    boolean allNew = firstDiscovered == 0 && state.getUncommitted();
-    next.clearIsNew().setSinceUnixMs(allNew ? state.getCreatedUnixMs() : timeMs);
+    next.clearIsNew().setSinceUnixMs(timeMs);
     if (before != null) {
-      next.setSinceUnixMs(UncommittedStart.atJoin(state, before, members.values(), timeMs));
-      next.addAllWithheld(before.getWithheldList());
+      next.setSinceUnixMs(before.getSinceUnixMs()).addAllWithheld(before.getWithheldList());
     }
     topics.put(topic.getTopicId(), next.build());
   }
@@ -210,9 +203,6 @@ final class ConsumerGroup {
   void remove(RemoveMember command, long timeMs) {
     Member gone = members.remove(command.getMemberId());
     if (gone != null) {
-      if (command.getReason() != RemovalReason.REMOVAL_REASON_LEFT) {
-        UncommittedStart.fail(this, gone.row(), timeMs);
-      }
       fenceDue |= !gone.owned.isEmpty() || (!isClassic() && gone.isClassic());
       if (isClassic()) {
         var kafka = state.getKafka().toBuilder().setRebalanceDue(true);

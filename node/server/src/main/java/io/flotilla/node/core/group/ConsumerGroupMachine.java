@@ -188,45 +188,14 @@ public final class ConsumerGroupMachine implements ShardMachine {
     if (group != null) {
       group.keepsPositions = command.getKeepsPositions();
       group.settled &= command.hasRelease();
-      if (group.keepsPositions && !group.row().getTracksCommits() && trackCommits(group, command)) {
-        touched.put(command.getGroup(), command.getOwner());
-      }
     }
     try {
       execute(at, timeMs, command, batch);
-      if (group != null && group.row().getUncommitted() && precedesOffset(command)) {
-        group.change(ConsumerGroupState.Builder::clearUncommitted);
-      }
       touched.put(command.getGroup(), command.getOwner());
     } catch (FlotillaException rejection) {
       outcome.setError(rejection.reason()).setMessage(String.valueOf(rejection.getMessage()));
     }
     return outcome;
-  }
-
-  /**
-   * Below level 4, nothing recorded whether a group commits. One that never does would read all
-   * events at each start. So when it starts, it counts as uncommitted until its next commit.
-   *
-   * @return whether the group has changed
-   */
-  private static boolean trackCommits(ConsumerGroup group, ConsumerGroupCommand command) {
-    boolean starts =
-        command.getJoin().hasKafka() || command.getCompleteRound().getMembersCount() > 0;
-    if (!starts && !precedesOffset(command)) {
-      return false;
-    }
-    boolean uncommitted = starts && group.row().hasKafka();
-    group.change(row -> row.setTracksCommits(true).setUncommitted(uncommitted));
-    return true;
-  }
-
-  /** Whether the group may have a committed offset after this command. */
-  private static boolean precedesOffset(ConsumerGroupCommand command) {
-    return command.getNoteTopics().getTopicsCount() > 0
-        || command.hasOpen()
-        || command.hasImportGroup()
-        || (command.hasJoin() && !command.getJoin().hasKafka());
   }
 
   private void execute(Applied at, long timeMs, ConsumerGroupCommand command, WriteBatch batch) {
@@ -368,12 +337,8 @@ public final class ConsumerGroupMachine implements ShardMachine {
       WorkGroups.become(created, WorkKind.newBuilder().setUnordered(true).build());
     }
     created.keepsPositions = command.getKeepsPositions();
-    created.change(row -> row.setTracksCommits(command.getKeepsPositions()));
     if (created.keepsPositions && !command.hasImportGroup() && !command.hasRestore()) {
-      // After a recovery, it may be a lost group whose offsets are still there.
-      boolean uncommitted =
-          created.row().hasKafka() && !precedesOffset(command) && command.getGenerationMin() == 0;
-      created.change(row -> row.setListsAllTopics(true).setUncommitted(uncommitted));
+      created.change(row -> row.setListsAllTopics(true));
     }
     created.skipTo(command.getGenerationMin(), timeMs);
     return created;

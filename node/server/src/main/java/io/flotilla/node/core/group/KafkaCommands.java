@@ -133,7 +133,6 @@ record KafkaCommands(ConsumerGroup group, Map<String, ConsumerGroup> all, GroupM
     }
     for (Member gone : before.values()) {
       group.addEvent(timeMs, gone.name() + " was replaced");
-      UncommittedStart.fail(group, gone.row(), timeMs);
     }
     round.getKnownTopicsList().forEach(topic -> group.put(topic, timeMs));
     if (group.keepsPositions) {

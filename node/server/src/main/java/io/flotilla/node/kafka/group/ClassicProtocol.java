@@ -178,7 +178,6 @@ record ClassicProtocol(KafkaGroupApi groups, GroupApi admin) {
   /** Fails for an error that concerns the group and not the member. */
   private CompletableFuture<MemberResponse> leave(String group, MemberIdentity who, Call call) {
     var sent = GroupApis.sender(group, who.memberId(), who.groupInstanceId(), -1).setLeave(true);
-    sent.setRemoval(!call.connection().session().isMember());
     return GroupApis.asMember(groups, sent, call)
         .thenApply(left -> Errors.NONE)
         .exceptionallyCompose(thrown ->

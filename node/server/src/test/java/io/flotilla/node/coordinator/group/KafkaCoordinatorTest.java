@@ -97,17 +97,29 @@ class KafkaCoordinatorTest extends CoordinatorFixture {
   }
 
   @Test
-  void aGroupWithoutACommitGoesOnFromBeforeTheSilenceOfItsLastMember() {
+  void aGroupWithoutACommitGoesOnFromItsFirstSubscription() {
     onlyTopic(1);
     var fetch = from("", 0).setFetch(KafkaOffsets.newBuilder().addPartitionIds(P0));
     beat(from("a", 0));
-    long lastHeardMs = call(fetch).join().getTopics(0).getSinceUnixMs();
+    long sinceMs = call(fetch).join().getTopics(0).getSinceUnixMs();
 
     pass(46_000);
 
     assertThat(beat(from("b", 0)).getAssignedList()).containsExactly(P0, P1);
-    assertThat(call(fetch).join().getTopics(0).getSinceUnixMs())
-        .isBetween(lastHeardMs, lastHeardMs + 1_000);
+    assertThat(call(fetch).join().getTopics(0).getSinceUnixMs()).isEqualTo(sinceMs);
+  }
+
+  @Test
+  void aGroupHasBegunBeforeADeadMembersPartitionsMove() {
+    onlyTopic(1);
+    var fetch = from("", 0).setFetch(KafkaOffsets.newBuilder().addPartitionIds(P0));
+    beat(from("a", 0));
+    long sinceMs = call(fetch).join().getTopics(0).getSinceUnixMs();
+
+    pass(5_000);
+    assertThat(call(fetch).join().getBeginningUnixMs()).isLessThanOrEqualTo(sinceMs);
+    pass(5_000);
+    assertThat(call(fetch).join().getBeginningUnixMs()).isGreaterThan(sinceMs);
   }
 
   /** A heartbeat of a client that has seen no error, and whose partitions have not changed. */

@@ -72,7 +72,12 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets, Exec
                   throw OffsetParts.offline();
                 }
                 return read(request(group, known, stable), ids, parts, starts, context)
-                    .thenCompose(stored -> claim(group, claimed, known, stored, context))
+                    .thenCompose(stored -> {
+                      if (asker.member() || known.getFromMember()) {
+                        requireRoom(generations(claimed, known).keySet(), starts);
+                      }
+                      return claim(group, claimed, known, stored, context);
+                    })
                     .thenCompose(changed -> {
                       Map<PartitionId, Long> begun = generations(claimed, known);
                       if (!asker.member()) {
@@ -113,6 +118,14 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets, Exec
     return caller.may(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, group)
         ? parts.ids().stream().filter(id -> readable.contains(id.topicId())).toList()
         : List.of();
+  }
+
+  /** Before any claim, because a member is also recognized by being the first to claim. */
+  private void requireRoom(Set<PartitionId> owned, KafkaStarts starts) {
+    if (router.resumePoints().isFull() && owned.stream().anyMatch(id -> starts.resumeMs(id) != 0)) {
+      throw KafkaRefusal.COORDINATOR_LOAD_IN_PROGRESS.because(
+          "too many consumers are starting without a committed offset");
+    }
   }
 
   /** Claims the partitions that have stored a lower generation, and returns them. */

@@ -63,26 +63,24 @@ final class KafkaStarts {
         : stored;
   }
 
-  /** A program that never commits would get all events at each start. So it gets them only once. */
   private boolean beginsAtStart(PartitionId id, OffsetSnapshot at) {
     GroupTopic topic = topics.get(id.topicId());
     if (topic == null || at.getCleared()) {
       return false;
     }
+    if (id.partition() >= topic.getFirstDiscovered()
+        || topic.getWithheldList().contains(id.partition())
+        || at.getOldestUnprocessedUnixMs() > topic.getSinceUnixMs()) {
+      return true;
+    }
     // The request reads the partition again after it has claimed it.
     boolean first =
         unclaimed.computeIfAbsent(id, any -> at.getGeneration() < group.getBornGeneration());
-    boolean discovered =
-        id.partition() >= topic.getFirstDiscovered()
-            || topic.getWithheldList().contains(id.partition());
-    boolean allNew =
-        (discovered && (first || !group.getUncommitted()))
-            || at.getOldestUnprocessedUnixMs() > topic.getSinceUnixMs();
-    // A member that has failed may have had the partition without asking for it.
-    if (!allNew && !(first && group.getUncommitted() && !group.getMemberFailed())) {
+    // A new group needs no point, which would also reach other clients with its id.
+    if (!first || topic.getSinceUnixMs() < group.getBeginningUnixMs()) {
       resumeMs.put(id, beforeTransactions(topic.getSinceUnixMs(), at.getClaimedUnixMs()));
     }
-    return allNew;
+    return false;
   }
 
   /**

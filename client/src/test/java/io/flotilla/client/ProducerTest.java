@@ -1,6 +1,7 @@
 package io.flotilla.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.flotilla.client.FlotillaClientException.Kind;
 import io.flotilla.client.toy.ToyCluster;
@@ -65,6 +66,17 @@ class ProducerTest {
       subscriber.forEach(event -> values.add(String.valueOf(event.valueText())));
     }
     return values;
+  }
+
+  @Test
+  void aPartitionCanBeUsedAsSoonAsAnotherClientHasAddedIt() {
+    Producer producer = client.producer();
+    get(producer.publish("t", 2, Event.of("a")));
+    await().until(() -> cluster.watches.get() > 0);
+
+    cluster.addPartition("t");
+
+    assertThat(get(producer.publish("t", 3, Event.of("b"))).offset()).isZero();
   }
 
   @Test

@@ -154,13 +154,23 @@ public final class ToyCluster implements AutoCloseable {
             .setReplicationFactor(1)
             .setCreatedUnixMs(1_000)
             .build();
-    List<ToyLog> fresh = new ArrayList<>();
+    List<ToyLog> fresh = new CopyOnWriteArrayList<>();
     for (int p = 0; p < partitions; p++) {
       fresh.add(new ToyLog());
     }
     logs.put(topic.getTopicId(), fresh);
     topics.put(name, topic);
     return topic;
+  }
+
+  /** No running watch hears of it. */
+  public void addPartition(String name) {
+    topics.computeIfPresent(
+        name,
+        (_, topic) -> {
+          logs(topic).add(new ToyLog());
+          return topic.toBuilder().setPartitionCount(logs(topic).size()).build();
+        });
   }
 
   public void delete(String name) {

@@ -299,18 +299,6 @@ class ChangedTopicTest {
     }
   }
 
-  @Test
-  void aProducerCanUseAPartitionAsSoonAsAnotherClientHasAddedIt() {
-    create("added");
-    try (FlotillaClient other = proxied()) {
-      var producer = other.producer();
-      for (int partition = 0; partition < 4; partition++) {
-        assertThat(producer.publish("added", partition, Event.of("a")).join().offset()).isZero();
-        grow("added", partition + 2);
-      }
-    }
-  }
-
   private static FlotillaClient proxied() {
     return FlotillaClient.builder(cluster.servers().get(0)).routeToLeaders(false).build();
   }

@@ -9,6 +9,7 @@ import io.flotilla.node.broker.Broker;
 import io.flotilla.node.broker.cluster.ClusterDependencies;
 import io.flotilla.node.broker.group.GroupDependencies;
 import io.flotilla.node.broker.request.BrokerSettings;
+import io.flotilla.node.bucket.Buckets;
 import io.flotilla.node.budget.Budget;
 import io.flotilla.node.cleanup.LogCleaner;
 import io.flotilla.node.config.HeapShare;
@@ -281,9 +282,11 @@ public final class FlotillaNode implements AutoCloseable {
     membership.readiness().whenReady(this::becameReady);
     registration =
         new Registration(router, membership.readiness(), config, identity.self(), Version.get());
+    Time agreed = security.time();
+    var buckets = new Buckets(config.backup());
     var parts =
         new BackupNode(
-            config, router, raft, store, partitions, controller, disks, security.time(), trusted);
+            config, router, raft, store, partitions, controller, disks, agreed, trusted, buckets);
     backups =
         new Backups(
             parts, this::send, new Commits(this::askCoordinator, MetricsSetup.pauseTimes(meters)));

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param time the nodes' agreed time
  * @param trusted the time that decides on deletions
+ * @param buckets the backup's own, which {@link Backups} closes
  */
 public record BackupNode(
     NodeConfig config,
@@ -47,30 +48,6 @@ public record BackupNode(
     Buckets buckets) {
 
   static final Duration COMMIT_MAX = Duration.ofSeconds(20);
-
-  /** With its own access to buckets, which {@link Backups} closes. */
-  public BackupNode(
-      NodeConfig config,
-      Router router,
-      RaftHost raft,
-      Store store,
-      PartitionSet partitions,
-      Controller controller,
-      FullDisks disks,
-      Time time,
-      TrustedTime trusted) {
-    this(
-        config,
-        router,
-        raft,
-        store,
-        partitions,
-        controller,
-        disks,
-        time,
-        trusted,
-        new Buckets(config.backup()));
-  }
 
   /** The values of settings that a topic does not set. */
   StoredTopicSettings defaults() {

@@ -108,11 +108,9 @@ final class UserImportCommand extends ClusterAction<List<UserImportCommand.Row>>
     for (UserDescription user : after) {
       user.passwords().forEach(one -> deleted.remove(new Row(user.name(), one, DELETED)));
       if (!file.getOrDefault(user.name(), Map.of()).keySet().containsAll(user.passwords())) {
-        printer
-            .terminal()
-            .note(
-                "warning: %s has a password here that is not in the file; see flotilla user list"
-                    .formatted(Text.printable(user.name())));
+        printer.note(
+            "warning: %s has a password here that is not in the file; see flotilla user list"
+                .formatted(Text.printable(user.name())));
       }
     }
     rows.addAll(deleted);

@@ -36,11 +36,9 @@ final class UserLockCommand extends ClusterAction<UserLockCommand.Output> {
   protected ExitCode run(FlotillaClient client, Printer printer) {
     client.access().lockUser(name, !undo);
     if (!undo && name.contains(":") && !name.endsWith("*")) {
-      printer
-          .terminal()
-          .note(
-              "note: this user is authenticated externally, so its name is not checked; it must"
-                  + " be exactly as flotilla login or the audit log show it");
+      printer.note(
+          "note: this user is authenticated externally, so its name is not checked; it must"
+              + " be exactly as flotilla login or the audit log show it");
     }
     printer.one(
         new Output(name, !undo),

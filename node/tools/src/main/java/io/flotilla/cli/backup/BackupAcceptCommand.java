@@ -59,7 +59,7 @@ final class BackupAcceptCommand extends ClusterAction<BackupAcceptCommand.Output
       if (!yes) {
         TypedName sure = new TypedName("what another copy needs", "accept", "give up", "accepted");
         sure.requireTerminal(printer.terminal());
-        describe(found).forEach(printer.terminal()::note);
+        describe(found).forEach(printer::note);
         sure.ask(printer.terminal());
       }
       found = backups.accept(false);

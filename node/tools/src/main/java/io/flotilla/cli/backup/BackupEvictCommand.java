@@ -56,11 +56,9 @@ final class BackupEvictCommand extends ClusterAction<BackupEvictCommand.Output> 
     if (!yes) {
       TypedName sure = TypedName.of("topic", name, "evict", "evicted");
       sure.requireTerminal(printer.terminal());
-      printer
-          .terminal()
-          .note(
-              "This deletes old events from all nodes, without checking that the bucket still has"
-                  + " them. If it does not, they are lost.");
+      printer.note(
+          "This deletes old events from all nodes, without checking that the bucket still has"
+              + " them. If it does not, they are lost.");
       sure.ask(printer.terminal(), () -> client.admin().describeTopic(name).topicId());
     }
     long bytes = client.admin().backups().evict(name, timeout());

@@ -75,7 +75,7 @@ final class BackupStartCommand extends ClusterAction<Backup> {
     var started = client.admin().backups().start(url, keep, interval);
     started
         .getWarningsList()
-        .forEach(one -> printer.terminal().note("warning: " + Text.printable(one)));
+        .forEach(one -> printer.note("warning: " + Text.printable(one)));
     Backup status = started.getBackup();
     var text = new BackupText(status, utc());
     printer.one(

@@ -37,7 +37,7 @@ public final class ClusterPromoteCommand extends ClusterAction<Restore> {
 
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) {
-    printer.terminal().note("waiting for the newest point to be imported");
+    printer.note("waiting for the newest point to be imported");
     Restore promoted = client.admin().backups().promote(partial, timeout());
     return new RestoreText(promoted, utc()).print(printer);
   }

@@ -29,9 +29,7 @@ final class RestoreOptions {
       throws InterruptedException {
     Restore last = begun;
     if (!dryRun && !noWait) {
-      printer
-          .terminal()
-          .note(begun.getId() + " has begun. Ctrl-C ends this command, not the restore.");
+      printer.note(begun.getId() + " has begun. Ctrl-C ends this command, not the restore.");
       last = Restores.await(admin, begun.getId(), printer.terminal());
     }
     return new RestoreText(last, utc).print(printer);

@@ -110,9 +110,7 @@ public final class TopicRestoreCommand extends ClusterAction<Restore> {
       if (names.size() == 1 || e.kind() != FlotillaClientException.Kind.REFUSED) {
         throw explained(name, e);
       }
-      printer
-          .terminal()
-          .note(Text.printable("cannot restore topic " + name + ": " + e.getMessage()));
+      printer.note(Text.printable("cannot restore topic " + name + ": " + e.getMessage()));
       return ExitCode.NO;
     }
     return how.finish(begun, client.admin(), printer, utc());

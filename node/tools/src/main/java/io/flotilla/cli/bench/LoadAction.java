@@ -62,7 +62,7 @@ abstract class LoadAction<O> extends ClusterAction<O> {
     if (load.failed() == 0) {
       return ExitCode.DONE;
     }
-    printer.terminal().note("some events failed, first with: " + load.firstFailure());
+    printer.note("some events failed, first with: " + load.firstFailure());
     return ExitCode.NO;
   }
 }

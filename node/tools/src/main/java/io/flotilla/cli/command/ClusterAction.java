@@ -123,7 +123,7 @@ public abstract class ClusterAction<O> extends Action<O> {
           .clientName("flotilla-cli")
           .requestTimeout(timeout())
           .connectTimeout(CONNECT_TIMEOUT)
-          .onSkipped(what -> printer.terminal().note("warning: " + what))
+          .onSkipped(what -> printer.note("warning: " + what))
           .build();
     } catch (IllegalArgumentException e) {
       throw CliException.usage(

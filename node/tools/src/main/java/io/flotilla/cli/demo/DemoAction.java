@@ -41,13 +41,13 @@ abstract class DemoAction<O extends Record & DemoAction.Result> extends Action<O
     try {
       reply = runDemo(folder, printer);
     } catch (Exception e) {
-      printer.terminal().note("the demo failed; logs and data are kept in " + temporary);
+      printer.note("the demo failed; logs and data are kept in " + temporary);
       throw e;
     }
     if (reply.success()) {
       folder.delete();
     } else {
-      printer.terminal().note("the demo failed; logs and data are kept in " + temporary);
+      printer.note("the demo failed; logs and data are kept in " + temporary);
     }
     printer.one(reply, a -> a.text());
     return reply.success() ? ExitCode.DONE : ExitCode.NO;

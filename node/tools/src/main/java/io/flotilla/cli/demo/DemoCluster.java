@@ -103,7 +103,7 @@ final class DemoCluster {
   void print(String text) {
     String line = String.format(Locale.ROOT, "%5.1f s  %s", since(started).toMillis() / 1e3, text);
     if (printer.format().structured()) {
-      printer.terminal().note(line);
+      printer.note(line);
     } else {
       printer.terminal().line(line);
       printer.terminal().flush();

@@ -101,7 +101,7 @@ final class GroupJobsCommand extends WatchableAction<List<GroupJobsCommand.Row>>
         table,
         "no job of " + name + " is " + (state.isEmpty() ? "running or failing" : state));
     if (found.size() > max) {
-      printer.terminal().note("There are more. Raise --max to see them.");
+      printer.note("There are more. Raise --max to see them.");
     }
   }
 

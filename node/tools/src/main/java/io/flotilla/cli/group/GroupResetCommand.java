@@ -121,9 +121,8 @@ final class GroupResetCommand extends ClusterAction<List<GroupResetCommand.Row>>
       rows = reset(client.admin(), false);
     }
     if (rows.stream().allMatch(row -> row.oldOffset() == null)) {
-      printer
-          .terminal()
-          .note("consumer group " + name + " has committed nothing in topic " + topic + " before");
+      printer.note(
+          "consumer group " + name + " has committed nothing in topic " + topic + " before");
     }
     printer.list(rows, table(dryRun), "topic " + topic + " has no partitions");
     return dryRun && changes ? ExitCode.WOULD_CHANGE : ExitCode.DONE;

@@ -104,15 +104,13 @@ final class MigratePrepareCommand extends ClusterAction<MigratePrepareCommand.Ou
             plan.users().size(),
             MigrateCommands.count(plan, Level.MISFIT));
     if (!existed.isEmpty()) {
-      printer
-          .terminal()
-          .note(
-              "note: these topics existed, and keep their settings: "
-                  + Text.clip(String.join(", ", existed), 200));
+      printer.note(
+          "note: these topics existed, and keep their settings: "
+              + Text.clip(String.join(", ", existed), 200));
     }
     noteOtherRights(users(client), plan, printer);
     if (done.misfits > 0) {
-      printer.terminal().note("note: not everything fits; see flotilla migrate check " + file);
+      printer.note("note: not everything fits; see flotilla migrate check " + file);
     }
     printer.one(
         done,
@@ -187,11 +185,9 @@ final class MigratePrepareCommand extends ClusterAction<MigratePrepareCommand.Ou
     for (UserDescription user : users) {
       Set<AccessRule> inKafka = planned.get(user.name());
       if (user.rules().stream().anyMatch(rule -> !rule.deny() && !inKafka.contains(wire(rule)))) {
-        printer
-            .terminal()
-            .note(
-                "warning: %s has rights here that are not in the file; see flotilla acl list"
-                    .formatted(Text.printable(user.name())));
+        printer.note(
+            "warning: %s has rights here that are not in the file; see flotilla acl list"
+                .formatted(Text.printable(user.name())));
       }
     }
   }

@@ -84,6 +84,11 @@ public final class Printer {
     terminal.flush();
   }
 
+  /** See {@link Terminal#note}. */
+  public void note(String text) {
+    terminal.note(text);
+  }
+
   /** Whether {@code -o wide} was given. */
   public boolean wide() {
     return format.kind() == Format.Kind.WIDE;

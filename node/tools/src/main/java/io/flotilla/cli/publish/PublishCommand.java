@@ -273,7 +273,7 @@ public final class PublishCommand extends ClusterAction<PublishOutput> {
             "publish from line " + line + " on" + rest(line),
             null)
         .lines(printer.format())
-        .forEach(printer.terminal()::note);
+        .forEach(printer::note);
   }
 
   private Kind kind() {

@@ -74,11 +74,11 @@ final class ScheduledListCommand extends WatchableAction<List<ScheduledListComma
             .text("USER", Row::user);
     printer.list(found.stream().limit(max).toList(), table, topic + " has no scheduled events");
     if (found.size() > max) {
-      printer.terminal().note("More events wait. Raise --max to see them.");
+      printer.note("More events wait. Raise --max to see them.");
     }
     if (Boolean.TRUE.equals(client.admin().describeTopic(topic).settings().schedulePaused())) {
       String resume = "flotilla topic alter " + topic + " --reset schedule.paused";
-      printer.terminal().note("They are paused. To resume: " + resume);
+      printer.note("They are paused. To resume: " + resume);
     }
   }
 

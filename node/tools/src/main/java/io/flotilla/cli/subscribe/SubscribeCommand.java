@@ -147,7 +147,7 @@ public final class SubscribeCommand extends ClusterAction<List<EventJson.Fields>
     try (Interruption interruption = Interruption.install();
         Subscriber subscriber = client.subscribe(options.build())) {
       if (printer.terminal().outIsTerminal() && !untilEnd && max == NO_MAX) {
-        printer.terminal().note("following \"" + topic + "\"; Ctrl-C ends");
+        printer.note("following \"" + topic + "\"; Ctrl-C ends");
       }
       writer.begin();
       HealthNotes health = new HealthNotes(printer.terminal(), "reading");
@@ -161,9 +161,7 @@ public final class SubscribeCommand extends ClusterAction<List<EventJson.Fields>
         health.check(subscriber.health());
         if (subscriber.missed() > missed) {
           missed = subscriber.missed();
-          printer
-              .terminal()
-              .note("note: " + Text.count(missed, "event") + " removed before being read");
+          printer.note("note: " + Text.count(missed, "event") + " removed before being read");
         }
         var unused = printer.terminal().taken(); // Throws if the pipe is closed.
       }

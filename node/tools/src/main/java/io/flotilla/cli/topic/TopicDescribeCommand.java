@@ -91,7 +91,7 @@ final class TopicDescribeCommand extends WatchableAction<TopicDetail> {
       if (e.kind() == Kind.REFUSED) {
         throw e;
       }
-      printer.terminal().note("note: offsets are not known now: " + e.getMessage());
+      printer.note("note: offsets are not known now: " + e.getMessage());
       return Map.of();
     }
   }

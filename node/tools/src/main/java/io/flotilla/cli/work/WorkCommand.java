@@ -132,7 +132,7 @@ public final class WorkCommand extends ClusterAction<WorkOutput> {
     if (printer.format().structured()) {
       printer.one(done);
     } else {
-      printer.terminal().note(done.text()); // Standard output belongs to the commands.
+      printer.note(done.text()); // Standard output belongs to the commands.
     }
   }
 

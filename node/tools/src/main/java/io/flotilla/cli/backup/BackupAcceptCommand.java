@@ -1,6 +1,5 @@
 package io.flotilla.cli.backup;
 
-import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.TypedName;
 import io.flotilla.cli.error.ExitCode;
@@ -11,7 +10,6 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.proto.v1.AcceptBackupResponse;
 import io.flotilla.proto.v1.BackupPoint;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Option;
@@ -26,7 +24,7 @@ import picocli.CommandLine.Option;
       "It deletes no object until this command confirms that it is the original."
     },
     seeAlso = {"flotilla backup status", "flotilla cluster clone"})
-final class BackupAcceptCommand extends ClusterAction<BackupAcceptCommand.Output> {
+final class BackupAcceptCommand extends BucketAction<BackupAcceptCommand.Output> {
 
   /** What another copy of this cluster has written. */
   record Output(AcceptBackupResponse found, boolean accepted) {}
@@ -42,11 +40,6 @@ final class BackupAcceptCommand extends ClusterAction<BackupAcceptCommand.Output
   @Override
   protected String intent() {
     return "accept this cluster as the original";
-  }
-
-  @Override
-  protected Duration defaultTimeout() {
-    return BackupCommands.BUCKET_TIMEOUT;
   }
 
   @Override

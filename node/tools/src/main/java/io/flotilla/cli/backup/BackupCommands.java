@@ -7,9 +7,6 @@ import java.util.List;
 /** The subcommands of {@code backup}. */
 public final class BackupCommands {
 
-  /** The default timeout of calls that use the bucket, which may be large or slow. */
-  static final Duration BUCKET_TIMEOUT = Duration.ofMinutes(2);
-
   /** The default timeout of calls that wait for uploads or imports. */
   static final Duration TRANSFER_TIMEOUT = Duration.ofMinutes(10);
 

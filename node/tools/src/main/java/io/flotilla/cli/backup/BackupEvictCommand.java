@@ -1,6 +1,5 @@
 package io.flotilla.cli.backup;
 
-import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.TypedName;
 import io.flotilla.cli.error.ExitCode;
@@ -8,7 +7,6 @@ import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import java.io.IOException;
-import java.time.Duration;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -23,7 +21,7 @@ import picocli.CommandLine.Parameters;
       "exceed local.time or local.bytes. Lower those settings first to evict more."
     },
     seeAlso = {"flotilla backup status", "flotilla topic describe"})
-final class BackupEvictCommand extends ClusterAction<BackupEvictCommand.Output> {
+final class BackupEvictCommand extends BucketAction<BackupEvictCommand.Output> {
 
   /** What has left the nodes' disks. */
   record Output(String name, long evictedBytes) {}
@@ -44,11 +42,6 @@ final class BackupEvictCommand extends ClusterAction<BackupEvictCommand.Output> 
   @Override
   protected String intent() {
     return "evict topic \"" + name + "\"";
-  }
-
-  @Override
-  protected Duration defaultTimeout() {
-    return BackupCommands.BUCKET_TIMEOUT;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.flotilla.cli.backup;
 
-import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
@@ -11,7 +10,6 @@ import io.flotilla.proto.v1.BackupPoint;
 import io.flotilla.proto.v1.ClusterBackup;
 import io.flotilla.proto.v1.ListBackupsResponse;
 import io.flotilla.proto.v1.SavedTopic;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Option;
@@ -22,7 +20,7 @@ import picocli.CommandLine.Parameters;
     value = {"flotilla backup list", "flotilla backup list s3://acme/prod --prefix orders"},
     notes = {BucketReading.HELP},
     seeAlso = {"flotilla topic restore", "flotilla cluster restore"})
-final class BackupListCommand extends ClusterAction<ListBackupsResponse> {
+final class BackupListCommand extends BucketAction<ListBackupsResponse> {
 
   @Parameters(
       paramLabel = "URL",
@@ -40,11 +38,6 @@ final class BackupListCommand extends ClusterAction<ListBackupsResponse> {
   @Override
   protected String intent() {
     return "list backups";
-  }
-
-  @Override
-  protected Duration defaultTimeout() {
-    return BackupCommands.BUCKET_TIMEOUT;
   }
 
   @Override

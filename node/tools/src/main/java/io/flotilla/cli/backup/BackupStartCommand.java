@@ -1,6 +1,5 @@
 package io.flotilla.cli.backup;
 
-import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.TypedName;
 import io.flotilla.cli.error.ExitCode;
@@ -27,7 +26,7 @@ import picocli.CommandLine.Parameters;
       "Whoever can read the bucket can read every topic."
     },
     seeAlso = {"flotilla backup status", "flotilla topic restore"})
-final class BackupStartCommand extends ClusterAction<Backup> {
+final class BackupStartCommand extends BucketAction<Backup> {
 
   @Parameters(
       paramLabel = "URL",
@@ -60,11 +59,6 @@ final class BackupStartCommand extends ClusterAction<Backup> {
   @Override
   protected String intent() {
     return "start the backup";
-  }
-
-  @Override
-  protected Duration defaultTimeout() {
-    return BackupCommands.BUCKET_TIMEOUT;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.flotilla.cli.backup;
 
-import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.error.Failures;
@@ -10,7 +9,6 @@ import io.flotilla.client.FlotillaClientException;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.Restore;
 import io.flotilla.proto.v1.RestoreClusterRequest;
-import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -30,7 +28,7 @@ import picocli.CommandLine.Parameters;
       "retention paused. Ctrl-C ends the command, not the restore."
     },
     seeAlso = {"flotilla backup list", "flotilla cluster promote", "flotilla operation watch"})
-public final class ClusterRestoreCommand extends ClusterAction<Restore> {
+public final class ClusterRestoreCommand extends BucketAction<Restore> {
 
   @Parameters(paramLabel = "URL", converter = UrlConverter.class, description = UrlConverter.FORMS)
   String url = "";
@@ -58,11 +56,6 @@ public final class ClusterRestoreCommand extends ClusterAction<Restore> {
   @Override
   protected String intent() {
     return "restore the cluster";
-  }
-
-  @Override
-  protected Duration defaultTimeout() {
-    return BackupCommands.BUCKET_TIMEOUT;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.flotilla.cli.backup;
 
-import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.error.Failures;
@@ -12,7 +11,6 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.Restore;
 import io.flotilla.proto.v1.RestoreTopicRequest;
 import io.flotilla.text.DisplayFormat;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Mixin;
@@ -32,7 +30,7 @@ import picocli.CommandLine.Parameters;
       "complete, with its retention paused. Ctrl-C ends the command, not the restore."
     },
     seeAlso = {"flotilla backup list", "flotilla topic alter", "flotilla operation watch"})
-public final class TopicRestoreCommand extends ClusterAction<Restore> {
+public final class TopicRestoreCommand extends BucketAction<Restore> {
 
   @Parameters(
       paramLabel = "NAME",
@@ -68,11 +66,6 @@ public final class TopicRestoreCommand extends ClusterAction<Restore> {
   @Override
   protected String intent() {
     return names.size() == 1 ? "restore topic \"" + names.get(0) + "\"" : "restore the topics";
-  }
-
-  @Override
-  protected Duration defaultTimeout() {
-    return BackupCommands.BUCKET_TIMEOUT;
   }
 
   @Override

@@ -63,6 +63,11 @@ public final class PositionConverter implements ITypeConverter<StartPosition> {
     }
   }
 
+  /** The error of an option that takes other forms of a position. */
+  public static TypeConversionException invalid(String text, String forms) {
+    return new TypeConversionException("\"" + text + "\" is not a valid position; use " + forms);
+  }
+
   private static boolean isNumber(String text) {
     return !text.isEmpty() && text.chars().allMatch(Character::isDigit);
   }

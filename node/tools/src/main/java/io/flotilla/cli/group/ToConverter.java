@@ -3,7 +3,6 @@ package io.flotilla.cli.group;
 import io.flotilla.cli.command.PositionConverter;
 import io.flotilla.client.StartPosition;
 import picocli.CommandLine.ITypeConverter;
-import picocli.CommandLine.TypeConversionException;
 
 /** Parses the target of a group reset: an offset, or a position as in other commands. */
 final class ToConverter implements ITypeConverter<StartPosition> {
@@ -13,10 +12,7 @@ final class ToConverter implements ITypeConverter<StartPosition> {
 
   @Override
   public StartPosition convert(String text) {
-    return PositionConverter.positionOrOffset(text).orElseThrow(() -> bad(text));
-  }
-
-  private static TypeConversionException bad(String text) {
-    return new TypeConversionException("\"" + text + "\" is not a valid position; use " + FORMS);
+    return PositionConverter.positionOrOffset(text)
+        .orElseThrow(() -> PositionConverter.invalid(text, FORMS));
   }
 }

@@ -3,7 +3,6 @@ package io.flotilla.cli.topic;
 import io.flotilla.cli.command.PositionConverter;
 import io.flotilla.client.StartPosition;
 import picocli.CommandLine.ITypeConverter;
-import picocli.CommandLine.TypeConversionException;
 
 /** Parses the trim position: an offset, {@code latest}, or a time as in other commands. */
 final class BeforeConverter implements ITypeConverter<StartPosition> {
@@ -14,10 +13,6 @@ final class BeforeConverter implements ITypeConverter<StartPosition> {
   public StartPosition convert(String text) {
     return PositionConverter.positionOrOffset(text)
         .filter(position -> !(position instanceof StartPosition.Earliest))
-        .orElseThrow(() -> bad(text));
-  }
-
-  private static TypeConversionException bad(String text) {
-    return new TypeConversionException("\"" + text + "\" is not a valid position; use " + FORMS);
+        .orElseThrow(() -> PositionConverter.invalid(text, FORMS));
   }
 }

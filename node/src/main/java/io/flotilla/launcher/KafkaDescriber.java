@@ -2,6 +2,7 @@ package io.flotilla.launcher;
 
 import static java.util.stream.Collectors.toMap;
 
+import com.google.common.base.Throwables;
 import io.flotilla.node.kafka.migrate.KafkaDescription;
 import io.flotilla.node.kafka.migrate.KafkaDescription.Acl;
 import io.flotilla.node.kafka.migrate.KafkaDescription.Quota;
@@ -69,10 +70,7 @@ final class KafkaDescriber {
       admin = Admin.create(client);
       return new KafkaDescriber(admin).describe();
     } catch (ExecutionException | KafkaException e) {
-      Throwable why = e;
-      while (why.getCause() != null) {
-        why = why.getCause();
-      }
+      Throwable why = Throwables.getRootCause(e);
       throw new IllegalStateException(
           why instanceof TimeoutException
               ? "a broker does not answer at its address, or not in this security.protocol"

@@ -235,7 +235,7 @@ final class KafkaCodecs {
     }
   }
 
-  private static void require(boolean holds, String otherwise) throws IOException {
+  static void require(boolean holds, String otherwise) throws IOException {
     if (!holds) {
       throw new IOException(otherwise);
     }

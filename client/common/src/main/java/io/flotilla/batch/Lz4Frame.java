@@ -1,5 +1,7 @@
 package io.flotilla.batch;
 
+import static io.flotilla.batch.KafkaCodecs.require;
+
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.io.InputStream;
@@ -58,11 +60,5 @@ final class Lz4Frame {
   private static int intAt(ByteBuffer frame, long at) throws IOException {
     require(at + Integer.BYTES <= frame.limit(), "the lz4 frame is cut off");
     return frame.getInt((int) at);
-  }
-
-  private static void require(boolean holds, String otherwise) throws IOException {
-    if (!holds) {
-      throw new IOException(otherwise);
-    }
   }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.doctor;
 
+import com.google.common.collect.Comparators;
 import io.flotilla.client.ClusterDescription;
 import io.flotilla.client.NodeDescription;
 import io.flotilla.client.NodeDescription.DiskState;
@@ -131,12 +132,12 @@ public final class NodeChecks {
     for (NodeDescription node : cluster.nodes()) {
       Load load = node.load();
       if (load != null) {
-        most = max(most, load.clockAhead().abs());
+        most = Comparators.max(most, load.clockAhead().abs());
         reportClockSkew(found, name(node), load.clockAhead(), "node " + cluster.answeredBy());
       }
     }
     if (ahead != null) {
-      most = max(most, ahead.abs());
+      most = Comparators.max(most, ahead.abs());
       reportClockSkew(found, "node " + cluster.answeredBy(), ahead, "this machine");
     }
     return found.orOk("clocks differ by " + DisplayFormat.duration(most) + " at most (estimated)");
@@ -156,10 +157,6 @@ public final class NodeChecks {
     } else if (off.compareTo(CLOCK_WARN) >= 0) {
       found.warn(what);
     }
-  }
-
-  private static Duration max(Duration a, Duration b) {
-    return a.compareTo(b) >= 0 ? a : b;
   }
 
   static Finding versions(ClusterDescription cluster) {

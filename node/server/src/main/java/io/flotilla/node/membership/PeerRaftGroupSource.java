@@ -29,16 +29,10 @@ import org.jspecify.annotations.Nullable;
  * Downloads snapshots of Raft groups from other nodes. Thread-safe; a download runs on the caller's
  * thread.
  */
-public final class PeerRaftGroupSource implements RebuildSource {
+public record PeerRaftGroupSource(Router router) implements RebuildSource {
 
   /** A download fails if the peer sends not a byte for this long. A large chunk may take longer. */
   private static final long SILENCE_SECONDS_MAX = 30;
-
-  private final Router router;
-
-  public PeerRaftGroupSource(Router router) {
-    this.router = router;
-  }
 
   @Override
   public void pull(String peerId, Pull pull, Sink sink) {

@@ -20,19 +20,13 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /** Serves events to browsers: a search, a live view, or a single event. Thread-safe. */
-public final class Events {
+public record Events(Supplier<FlotillaClient> client) {
 
   private static final Duration ONE_WITHIN = Duration.ofSeconds(5);
   private static final long ONE_BUFFER_BYTES = 64 << 10;
 
   /** An event becomes base64 in a growing buffer, which is then copied and compressed. */
   private static final int DETAIL_COPIES = 6;
-
-  private final Supplier<FlotillaClient> client;
-
-  public Events(Supplier<FlotillaClient> client) {
-    this.client = client;
-  }
 
   /**
    * Creates the writer of an event stream with these parameters. The stream ends when the right to

@@ -28,13 +28,7 @@ import java.util.function.Supplier;
  * first confirms its leadership with a majority. Remote partitions are queried with one call per
  * node. Failed lookups are retried until the deadline. Thread-safe.
  */
-public final class OffsetLookup {
-
-  private final Router router;
-
-  public OffsetLookup(Router router) {
-    this.router = router;
-  }
+public record OffsetLookup(Router router) {
 
   /**
    * The offset of the position in each partition. It is absent only for a time after the last

@@ -18,15 +18,12 @@ import org.apache.ratis.util.ProtoUtils;
  * acknowledges them as if they were on disk, and the leader would count them towards a majority.
  * This class changes such a reply to INCONSISTENCY, so the leader sends the unflushed entries
  * again. Thread-safe; runs on the thread that sends the reply.
+ *
+ * @param flushed the index up to which a group's log is on disk; negative when the group is not
+ *     open here
  */
-public final class FlushedReplyInterceptor implements ServerInterceptor {
-
-  /** The index up to which a group's log is on disk; negative when the group is not open here. */
-  private final ToLongFunction<RaftGroupId> flushed;
-
-  public FlushedReplyInterceptor(ToLongFunction<RaftGroupId> flushed) {
-    this.flushed = flushed;
-  }
+public record FlushedReplyInterceptor(ToLongFunction<RaftGroupId> flushed)
+    implements ServerInterceptor {
 
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(

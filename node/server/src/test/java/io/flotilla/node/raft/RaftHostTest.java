@@ -10,17 +10,12 @@ import com.google.protobuf.ByteString;
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.RaftConfig;
-import io.flotilla.node.core.Applied;
-import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.Store;
-import io.flotilla.node.store.Table;
-import io.flotilla.node.store.WriteBatch;
 import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.store.rocks.RocksStore;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -51,22 +46,6 @@ class RaftHostTest {
   private static final int TRANSFERS = 20;
   private static final int GROUPS = 4;
 
-  /** Counts its commands in the store; the outcome is the count. */
-  private record Counter(long group) implements StateMachine {
-    @Override
-    public ByteString apply(Applied at, ByteString command, WriteBatch batch) {
-      byte[] key = ByteBuffer.allocate(8).putLong(group).array();
-      byte[] value = batch.get(Table.METADATA, key);
-      long count = (value == null ? 0 : ByteBuffer.wrap(value).getLong()) + 1;
-      byte[] next = ByteBuffer.allocate(8).putLong(count).array();
-      batch.put(Table.METADATA, key, next);
-      return ByteString.copyFrom(next);
-    }
-
-    @Override
-    public void makeVisible() {}
-  }
-
   private static final class Node {
     final Store store;
     final RaftHost host;
@@ -80,7 +59,7 @@ class RaftHostTest {
               RaftConfigs.identity(self.id() + ".aa"),
               addresses,
               store,
-              Counter::new,
+              group -> new RaftNodes.Counter(group, Duration.ZERO, new Object()),
               RaftConfigs.QUIET,
               NodeSecurity.none());
       host.start();

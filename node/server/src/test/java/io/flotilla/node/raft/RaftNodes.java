@@ -58,7 +58,7 @@ public final class RaftNodes implements AutoCloseable {
   public final Object pulling = new Object();
 
   /** Counts its commands in the store; the outcome is the count. */
-  private record Counter(long group, Duration takes, Object applying) implements StateMachine {
+  record Counter(long group, Duration takes, Object applying) implements StateMachine {
     @Override
     public ByteString apply(Applied at, ByteString command, WriteBatch batch) {
       synchronized (applying) {

@@ -1,5 +1,6 @@
 package io.flotilla.node.raft;
 
+import static io.flotilla.node.core.log.Machine.liveHeap;
 import static io.flotilla.node.raft.RaftNodes.GROUP;
 import static io.flotilla.node.raft.RaftNodes.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,7 +17,6 @@ import io.flotilla.node.store.Store;
 import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.store.rocks.RocksStore;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -234,11 +234,6 @@ class ReplayTest {
                 assertThat(used).isBetween(budget / 2, budget * 13 / 10);
               });
     }
-  }
-
-  private static long liveHeap() {
-    ManagementFactory.getMemoryMXBean().gc();
-    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 
   private RaftNodes expectingAMember(RaftConfig config) throws IOException {

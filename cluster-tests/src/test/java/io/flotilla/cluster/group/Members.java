@@ -7,11 +7,7 @@ import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.Workload;
 import io.flotilla.node.store.Folders;
 import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.proto.types.v1.Position;
-import io.flotilla.proto.types.v1.StartFrom;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
-import io.flotilla.proto.v1.ListOffsetsRequest;
-import io.flotilla.proto.v1.ListedOffset;
 import io.flotilla.proto.v1.OffsetCommit;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -27,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /**
  * The member processes of one consumer group, and the checks of their records. Confined to the
@@ -184,17 +179,7 @@ final class Members implements AutoCloseable {
 
   /** The number of events in the topic, acknowledged or not. */
   private long logEnd() {
-    return sum(logEnds());
-  }
-
-  private Map<Integer, Long> logEnds() {
-    ListOffsetsRequest request =
-        ListOffsetsRequest.newBuilder()
-            .setTopic(topic)
-            .setPosition(Position.newBuilder().setKind(StartFrom.START_FROM_LATEST))
-            .build();
-    return cluster.anyWire().consumer().listOffsets(request).getOffsetsList().stream()
-        .collect(Collectors.toMap(ListedOffset::getPartition, ListedOffset::getOffset));
+    return sum(cluster.anyWire().ends(topic));
   }
 
   /** Waits until the members keep up with what is published. */
@@ -204,7 +189,7 @@ final class Members implements AutoCloseable {
 
   /** Waits until everything that is in these partitions is committed. */
   void awaitAllCommitted(Collection<Integer> which, Duration atMost) {
-    Map<Integer, Long> ends = logEnds();
+    Map<Integer, Long> ends = cluster.anyWire().ends(topic);
     ends.keySet().retainAll(which);
     Await.until(
         "everything in partitions " + which + " is committed",

@@ -2,11 +2,14 @@ package io.flotilla.cluster.harness;
 
 import io.flotilla.ca.ClusterFile;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
+import io.flotilla.proto.types.v1.StartFrom;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.GroupAdminServiceGrpc;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
+import io.flotilla.proto.v1.ListOffsetsRequest;
+import io.flotilla.proto.v1.ListedOffset;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.WorkServiceGrpc;
 import io.grpc.CallOptions;
@@ -27,8 +30,10 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Generated stubs on one connection to one address, without any of the Java client's logic. Shows
@@ -177,5 +182,13 @@ public final class Wire implements AutoCloseable {
 
   private static <S extends AbstractStub<S>> S inTime(S stub) {
     return stub.withDeadlineAfter(CALL_MAX.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /** The end offset of each partition. */
+  public Map<Integer, Long> ends(String topic) {
+    var request = ListOffsetsRequest.newBuilder().setTopic(topic);
+    request.getPositionBuilder().setKind(StartFrom.START_FROM_LATEST);
+    return consumer().listOffsets(request.build()).getOffsetsList().stream()
+        .collect(Collectors.toMap(ListedOffset::getPartition, ListedOffset::getOffset));
   }
 }

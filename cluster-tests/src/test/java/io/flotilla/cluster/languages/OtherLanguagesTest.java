@@ -20,15 +20,11 @@ import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.harness.Tools;
 import io.flotilla.nodes.fixture.Readers;
 import io.flotilla.proto.types.v1.Operation;
-import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.Resource;
-import io.flotilla.proto.types.v1.StartFrom;
 import io.flotilla.proto.v1.CommittedOffset;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.FetchOffsetsRequest;
 import io.flotilla.proto.v1.JobFilter;
-import io.flotilla.proto.v1.ListOffsetsRequest;
-import io.flotilla.proto.v1.ListedOffset;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -116,7 +112,7 @@ class OtherLanguagesTest {
         .containsExactlyInAnyOrderElementsOf(events);
     assertThat(consume(project, cluster.server(3), topic, 3))
         .containsExactlyInAnyOrderElementsOf(events);
-    assertThat(committed(topic)).isEqualTo(ends(topic));
+    assertThat(committed(topic)).isEqualTo(cluster.anyWire().ends(topic));
 
     Script.Result rejected = project.run("publish", cluster.server(1), "nowhere", "1", "Ella");
     assertThat(rejected.exitCode()).as(rejected.output()).isNotZero();
@@ -425,16 +421,5 @@ class OtherLanguagesTest {
         .getOffsetsList()
         .stream()
         .collect(Collectors.toMap(CommittedOffset::getPartition, CommittedOffset::getOffset));
-  }
-
-  private static Map<Integer, Long> ends(String topic) {
-    Position end = Position.newBuilder().setKind(StartFrom.START_FROM_LATEST).build();
-    return cluster
-        .anyWire()
-        .consumer()
-        .listOffsets(ListOffsetsRequest.newBuilder().setTopic(topic).setPosition(end).build())
-        .getOffsetsList()
-        .stream()
-        .collect(Collectors.toMap(ListedOffset::getPartition, ListedOffset::getOffset));
   }
 }

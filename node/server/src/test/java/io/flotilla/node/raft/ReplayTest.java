@@ -133,11 +133,10 @@ class ReplayTest {
 
       await()
           .between(Duration.ofSeconds(45), Duration.ofMinutes(2))
-          .until(
-              () -> {
-                follower.host.rebuildIfDue(GROUP, nodes.members());
-                return follower.counted() > 300;
-              });
+          .until(() -> {
+            follower.host.rebuildIfDue(GROUP, nodes.members());
+            return follower.counted() > 300;
+          });
     }
   }
 
@@ -225,14 +224,13 @@ class ReplayTest {
       await()
           .atMost(SOON.multipliedBy(4))
           .pollInterval(Duration.ofSeconds(3))
-          .untilAsserted(
-              () -> {
-                append(nodes, 1_000, 1); // Ratis cleans its caches only when they are used.
-                long used = liveHeap() - before;
-                long entries = node.log().getNextIndex() - node.log().getStartIndex();
-                System.out.println("bytes of heap for each entry: " + used / entries);
-                assertThat(used).isBetween(budget / 2, budget * 13 / 10);
-              });
+          .untilAsserted(() -> {
+            append(nodes, 1_000, 1); // Ratis cleans its caches only when they are used.
+            long used = liveHeap() - before;
+            long entries = node.log().getNextIndex() - node.log().getStartIndex();
+            System.out.println("bytes of heap for each entry: " + used / entries);
+            assertThat(used).isBetween(budget / 2, budget * 13 / 10);
+          });
     }
   }
 

@@ -67,9 +67,7 @@ final class BackupStartCommand extends BucketAction<Backup> {
       confirm(keep, client.admin().backups().describe(), printer.terminal());
     }
     var started = client.admin().backups().start(url, keep, interval);
-    started
-        .getWarningsList()
-        .forEach(one -> printer.note("warning: " + Text.printable(one)));
+    started.getWarningsList().forEach(one -> printer.note("warning: " + Text.printable(one)));
     Backup status = started.getBackup();
     var text = new BackupText(status, utc());
     printer.one(

@@ -70,10 +70,8 @@ final class TopicDescribeCommand extends WatchableAction<TopicDetail> {
     try {
       return topic.restore().isEmpty()
           || admin.backups().listRestores().stream()
-              .anyMatch(
-                  one ->
-                      one.getId().equals(topic.restore())
-                          && one.getState() == RESTORE_STATE_FOLLOWING);
+              .anyMatch(one ->
+                  one.getId().equals(topic.restore()) && one.getState() == RESTORE_STATE_FOLLOWING);
     } catch (FlotillaClientException e) {
       if (e.reason() != ErrorReason.ERROR_REASON_PERMISSION_DENIED) {
         throw e;

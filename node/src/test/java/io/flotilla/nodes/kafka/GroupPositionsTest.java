@@ -32,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
@@ -359,6 +360,30 @@ class GroupPositionsTest {
 
       assertThat(latest(member.client, "taken")).isEqualTo(1);
     }
+  }
+
+  /** As after its first request has claimed the partition, and its coordinator has died. */
+  @Test
+  void aMemberMayAskForItsOffsetsOnANewConnection() throws Exception {
+    create(admin, "again", 1);
+    publish(cluster, "again", 0, "old");
+    try (var before = member("again", "consumer")) {
+      assertThat(positions(before)).containsExactly(1L);
+    }
+    publish(cluster, "again", 0, "new");
+
+    try (RawMember member = new RawMember(new RawClient(cluster.port(1)), "again");
+        RawClient next = new RawClient(cluster.port(1))) {
+      await().until(() -> member.consumerHeartbeat("again").assignment() != null);
+      admin.listConsumerGroupOffsets(Map.of("again", only("again"))).all().get(); // It claims.
+
+      assertThat(committed(next, "again", true)).isEqualTo(-1);
+      assertThat(latest(next, "again")).isEqualTo(1);
+    }
+  }
+
+  private static ListConsumerGroupOffsetsSpec only(String topic) {
+    return new ListConsumerGroupOffsetsSpec().topicPartitions(at(topic, 0).keySet());
   }
 
   /** Like kafka-python, both clients have the same id, and ask for no stable offsets. */

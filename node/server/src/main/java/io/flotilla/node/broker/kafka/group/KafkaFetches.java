@@ -71,24 +71,15 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets, Exec
                 if (ids.stream().anyMatch(id -> router.outages().ms(id) > 0)) {
                   throw OffsetParts.offline();
                 }
+                Map<PartitionId, Long> owned =
+                    asker.member() || known.getFromMember()
+                        ? generations(claimed, known)
+                        : Map.of();
                 return read(request(group, known, stable), ids, parts, starts, context)
-                    .thenCompose(stored -> {
-                      if (asker.member() || known.getFromMember()) {
-                        requireRoom(generations(claimed, known).keySet(), starts);
-                      }
-                      return claim(group, claimed, known, stored, context);
-                    })
-                    .thenCompose(changed -> {
-                      Map<PartitionId, Long> begun = generations(claimed, known);
-                      if (!asker.member()) {
-                        begun
-                            .keySet()
-                            .retainAll(known.getFromMember() ? Set.copyOf(changed) : Set.of());
-                      }
-                      return read(request(group, known, true), changed, parts, starts, context)
-                          .thenCompose(
-                              read -> resume(group, begun, starts, asker.clientId(), context));
-                    });
+                    .thenCompose(stored -> claim(group, claimed, known, stored, context))
+                    .thenCompose(changed ->
+                        read(request(group, known, true), changed, parts, starts, context))
+                    .thenCompose(read -> resume(group, owned, starts, asker.clientId(), context));
               })
               .thenApply(done -> parts.results());
         });
@@ -118,14 +109,6 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets, Exec
     return caller.may(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, group)
         ? parts.ids().stream().filter(id -> readable.contains(id.topicId())).toList()
         : List.of();
-  }
-
-  /** Before any claim, because a member is also recognized by being the first to claim. */
-  private void requireRoom(Set<PartitionId> owned, KafkaStarts starts) {
-    if (router.resumePoints().isFull() && owned.stream().anyMatch(id -> starts.resumeMs(id) != 0)) {
-      throw KafkaRefusal.COORDINATOR_LOAD_IN_PROGRESS.because(
-          "too many consumers are starting without a committed offset");
-    }
   }
 
   /** Claims the partitions that have stored a lower generation, and returns them. */
@@ -172,8 +155,7 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets, Exec
 
   /**
    * Tells the nodes that the client will ask for "latest". A monitor must see the true end. So only
-   * a member's request does: one on its connection, or else one with its client id that claims the
-   * partition.
+   * a request with a member's connection or client id does, and only once in each generation.
    */
   private CompletableFuture<Void> resume(
       String group,
@@ -181,9 +163,15 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets, Exec
       KafkaStarts starts,
       String clientId,
       RequestContext context) {
+    List<PartitionId> ids =
+        generations.keySet().stream().filter(id -> starts.resumeMs(id) != 0).toList();
+    if (!ids.isEmpty() && router.resumePoints().isFull()) {
+      throw KafkaRefusal.COORDINATOR_LOAD_IN_PROGRESS.because(
+          "too many consumers are starting without a committed offset");
+    }
     long reader = ResumePoints.reader(context.caller().owner(), clientId);
     return OffsetParts.inSteps(
-        generations.keySet().stream().filter(id -> starts.resumeMs(id) != 0).toList(),
+        ids,
         context,
         some -> {
           var request = ReadOffsetsRequest.newBuilder().setReader(reader).setGroup(group);

@@ -1,6 +1,5 @@
 package io.flotilla.doctor;
 
-import com.google.common.collect.Comparators;
 import io.flotilla.client.ClusterDescription;
 import io.flotilla.client.NodeDescription;
 import io.flotilla.client.NodeDescription.DiskState;
@@ -132,12 +131,12 @@ public final class NodeChecks {
     for (NodeDescription node : cluster.nodes()) {
       Load load = node.load();
       if (load != null) {
-        most = Comparators.max(most, load.clockAhead().abs());
+        most = max(most, load.clockAhead().abs());
         reportClockSkew(found, name(node), load.clockAhead(), "node " + cluster.answeredBy());
       }
     }
     if (ahead != null) {
-      most = Comparators.max(most, ahead.abs());
+      most = max(most, ahead.abs());
       reportClockSkew(found, "node " + cluster.answeredBy(), ahead, "this machine");
     }
     return found.orOk("clocks differ by " + DisplayFormat.duration(most) + " at most (estimated)");
@@ -157,6 +156,10 @@ public final class NodeChecks {
     } else if (off.compareTo(CLOCK_WARN) >= 0) {
       found.warn(what);
     }
+  }
+
+  private static Duration max(Duration a, Duration b) {
+    return a.compareTo(b) >= 0 ? a : b;
   }
 
   static Finding versions(ClusterDescription cluster) {

@@ -57,7 +57,7 @@ public final class ResumePoints {
    * Why a consumer has no position.
    *
    * @param group empty if it has none. Then the first answer ends the point
-   * @param generation a group begins once in each
+   * @param generation a group begins once in each, unless nobody has fetched since
    */
   public record Start(String group, long generation, long unixMs) {}
 
@@ -75,7 +75,7 @@ public final class ResumePoints {
   /** By the step in which they end. */
   private final NavigableMap<Long, Map<TopicKey, Long>> pushedOut = new ConcurrentSkipListMap<>();
 
-  /** A point outlasts its time, or a member that asks for its offsets again would renew it. */
+  /** A point outlasts its time, or a member that has a position could renew it. */
   private final Map<Key, Point> points =
       CacheBuilder.newBuilder()
           .maximumWeight(BYTES_MAX)
@@ -139,14 +139,18 @@ public final class ResumePoints {
     Point point = points.computeIfAbsent(key, _ -> new Point());
     synchronized (point) {
       Timed old = point.groups.get(start.group);
+      long until = time.nanos() + valid.toNanos();
       if (old != null && !start.group.isEmpty() && old.start.generation >= start.generation) {
+        if (point.placed.isEmpty() && until - old.untilNanos > 0) {
+          point.groups.put(start.group, new Timed(old.start, until)); // It may have got no answer.
+          untilNanos = time.nanos() + VALID.toNanos();
+        }
         return false;
       }
       if (point.groups.size() > point.sweepAbove) {
         point.groups.values().removeIf(one -> !isAhead(one.untilNanos));
         point.sweepAbove = Math.max(GROUPS_KEPT, 2 * point.groups.size());
       }
-      long until = time.nanos() + valid.toNanos();
       untilNanos = time.nanos() + VALID.toNanos();
       point.groups.put(start.group, new Timed(start, until));
       point.longestName = Math.max(point.longestName, start.group.length());

@@ -114,8 +114,17 @@ class ResumePointsTest {
   }
 
   @Test
+  void aMemberThatRepeatsItsRequestForOverAMinuteKeepsItsPoint() {
+    for (; aheadMs <= 140_000; aheadMs += 70_000) {
+      begin("g", 5);
+      assertThat(ask(MEMBER)).isEqualTo(1_000);
+    }
+  }
+
+  @Test
   void aGroupThatNeverCommitsBeginsOnceInEachGeneration() {
     begin("g", 5);
+    points.fetches(7, ID, MEMBER);
     aheadMs = 60_000;
 
     begin("g", 5);

@@ -155,7 +155,7 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets, Exec
 
   /**
    * Tells the nodes that the client will ask for "latest". A monitor must see the true end. So only
-   * a request with a member's connection or client id does, and only once in each generation.
+   * a request with a member's connection or client id does.
    */
   private CompletableFuture<Void> resume(
       String group,

@@ -7,6 +7,7 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.NodeClock;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.TrustedTime;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.PartitionSet;
@@ -21,6 +22,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -59,6 +63,7 @@ public final class LogCleaner implements AutoCloseable {
   private final TaskThread thread =
       new TaskThread("flotilla-cleanup", "retention check failed; retrying");
   private final CleanupLog trims = new CleanupLog("retention trimmed", thread);
+  private final Set<PartitionId> trimming = ConcurrentHashMap.newKeySet();
   private volatile int failedPartitions;
 
   /**
@@ -254,6 +259,10 @@ public final class LogCleaner implements AutoCloseable {
   }
 
   private void trim(String topic, Partition partition, RetentionLimits limits, long nowMs) {
+    PartitionId id = partition.id();
+    if (trimming.contains(id)) {
+      return; // A second one would count the same events.
+    }
     long logStart = partition.logStartOffset();
     long run = backupRun(partition);
     long point = partition.deletionLimits().retentionEnd(limits, nowMs, run);
@@ -261,18 +270,18 @@ public final class LogCleaner implements AutoCloseable {
       trimAbortedRanges(partition);
       return;
     }
+    CompletableFuture<Long> trim = partition.deletionLimits().expire(point, limits, run);
+    trimming.add(id);
     var unused =
-        partition
-            .deletionLimits()
-            .expire(point, limits, run)
-            .whenComplete((trimmed, fault) -> {
-              if (fault == null) {
-                trims.add(topic, partition.id(), trimmed - logStart);
-                thread.execute(() -> trimAbortedRanges(partition));
-              } else {
-                LOG.debug("retention did not trim partition={}", partition.id(), fault);
-              }
-            });
+        trim.whenComplete((trimmed, fault) -> {
+          trimming.remove(id);
+          if (fault == null) {
+            trims.add(topic, id, trimmed - logStart);
+            thread.execute(() -> trimAbortedRanges(partition));
+          } else {
+            LOG.debug("retention did not trim partition={}", id, fault);
+          }
+        });
   }
 
   /** The run of the backup that saves a partition; 0 = none does. */

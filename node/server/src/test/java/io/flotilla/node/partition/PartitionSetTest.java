@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
 import io.flotilla.node.cleanup.LogCleaner;
 import io.flotilla.node.core.StoreRows;
 import io.flotilla.node.core.log.CarriedPartitions;
@@ -19,6 +20,7 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.TrustedTime;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
+import io.flotilla.nodes.fixture.LogLines;
 import io.flotilla.proto.state.v1.BackupState;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
@@ -65,6 +67,22 @@ class PartitionSetTest extends PartitionSetFixture {
         () -> hour,
         new TrustedTime(1, new ManualTime(hereMs), () -> others),
         () -> "");
+  }
+
+  @Test
+  void checksThatOvertakeATrimDoNotCountItsEventsAgain() throws Exception {
+    publishMetadata(topic(true));
+    assertThat(led().append(batch("a"), "")).succeedsWithin(SOON);
+    long later = System.currentTimeMillis() + 2 * HOUR_MS;
+
+    try (LogLines log = LogLines.of("io.flotilla.node.cleanup", Level.INFO);
+        LogCleaner cleaner = hourly(Map.of(2, later, 3, later), later)) {
+      for (int i = 0; i < 20; i++) {
+        cleaner.check();
+      }
+      eventually(() -> !log.all().isEmpty());
+      assertThat(log.all()).singleElement().asString().endsWith("removed=1");
+    }
   }
 
   @Test

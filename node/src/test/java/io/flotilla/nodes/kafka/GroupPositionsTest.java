@@ -12,9 +12,7 @@ import io.flotilla.client.StartPosition;
 import io.flotilla.node.broker.group.GroupCalls;
 import io.flotilla.node.broker.group.OffsetEviction;
 import io.flotilla.node.broker.request.RequestContext;
-import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
-import io.flotilla.node.router.ResumePoints;
 import io.flotilla.proto.internal.v1.Proposal;
 import io.flotilla.proto.state.v1.CommitOffset;
 import io.flotilla.proto.state.v1.MetadataCommand;
@@ -29,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
@@ -56,6 +55,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -191,34 +191,80 @@ class GroupPositionsTest {
     }
   }
 
+  /** Its group has begun after one event, and has not committed. Then another event came. */
+  private static RawMember returning(KafkaCluster in, String topic) throws Exception {
+    try (Admin tool = in.admin()) {
+      tool.createTopics(List.of(new NewTopic(topic, 1, (short) -1))).all().get();
+    }
+    publish(in, topic, 0, "old");
+    try (var before =
+        in.consumer("group.id", topic, "enable.auto.commit", false, "fetch.max.wait.ms", 10)) {
+      before.subscribe(List.of(topic));
+      assertThat(positions(before)).containsExactly(1L);
+    }
+    publish(in, topic, 0, "new");
+    RawMember member = new RawMember(new RawClient(in.singlePort(1)), topic);
+    await().until(() -> member.consumerHeartbeat(topic).assignment() != null);
+    return member;
+  }
+
   @Test
-  void aMemberWithoutACommitWaitsWhileTooManyOthersStart(@TempDir Path dir) throws Exception {
-    try (var busy = new KafkaCluster(1, dir);
-        Admin tool = busy.admin()) {
-      create(tool, "t", 1);
-      publish(busy, "t", 0, "old");
-      try (var before = busy.consumer("group.id", "t", "enable.auto.commit", false)) {
-        before.subscribe(List.of("t"));
-        assertThat(positions(before)).containsExactly(1L);
-      }
-      publish(busy, "t", 0, "new");
-      ResumePoints points = busy.nodes.router(1).resumePoints();
-      var start = new ResumePoints.Start("other", 1, 1);
-      for (long reader = 1; !points.isFull(); reader++) {
-        points.add(reader, new PartitionId(1, 0), start, ResumePoints.VALID);
-      }
-
-      try (RawMember member = new RawMember(new RawClient(busy.port(1)), "t")) {
-        await().until(() -> member.consumerHeartbeat("t").assignment() != null);
-        assertThat(fetchOffset(member.client, "t", true).errorCode())
-            .isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
-        busy.nodes.clock.advance(Duration.ofSeconds(35));
-        member.consumerHeartbeat("t");
-        busy.nodes.clock.advance(Duration.ofSeconds(35));
-
+  void aMembersStartOutlastsAnOutageAndEndsAMinuteAfterItHasAsked(@TempDir Path dir)
+      throws Exception {
+    try (var own = new KafkaCluster(1, dir)) {
+      try (RawMember member = returning(own, "t")) {
         assertThat(committed(member.client, "t", true)).isEqualTo(-1);
-        assertThat(latest(member.client, "t")).isEqualTo(1);
       }
+      own.nodes.kill(1);
+      own.nodes.clock.advance(Duration.ofHours(1));
+      own.nodes.begin(1).get(60, TimeUnit.SECONDS);
+
+      try (RawClient next = new RawClient(own.port(1))) {
+        assertThat(await().until(() -> latest(next, "t"), offset -> offset >= 0)).isOne();
+        own.nodes.clock.advance(Duration.ofMinutes(1));
+        await().until(() -> latest(next, "t") == 2);
+      }
+    }
+  }
+
+  /** Each node's single port asks the leader for it, whichever node that is by then. */
+  @Test
+  @Tag("long")
+  void aMembersStartOutlastsItsLeader(@TempDir Path dir) throws Exception {
+    try (var own = new KafkaCluster(3, dir)) {
+      try (RawMember member = returning(own, "t")) {
+        assertThat(committed(member.client, "t", true)).isEqualTo(-1);
+      }
+      int leader = Records.leader(own, "t", 1, 2, 3);
+      own.nodes.kill(leader);
+
+      for (int node : List.of(leader % 3 + 1, (leader + 1) % 3 + 1)) {
+        try (RawClient next = new RawClient(own.singlePort(node))) {
+          assertThat(await().until(() -> latest(next, "t"), offset -> offset >= 0)).isOne();
+          await().until(() -> fetch(next, "t", 1) == Errors.NONE && latest(next, "t") == 2);
+        }
+      }
+    }
+  }
+
+  /** The member gets no answer to its first OffsetFetch, and another client has its id. */
+  @Test
+  void aMemberThatRepeatsItsOffsetFetchMuchLaterKeepsItsStart(@TempDir Path dir) throws Exception {
+    try (var own = new KafkaCluster(1, dir);
+        RawMember member = returning(own, "t");
+        RawClient other = new RawClient(own.port(1));
+        RawClient monitor = new RawClient(own.port(1))) {
+      assertThat(committed(member.client, "t", true)).isEqualTo(-1);
+      assertThat(fetch(other, "t", 1)).isEqualTo(Errors.NONE);
+      assertThat(latest(other, "t")).isEqualTo(2);
+      for (int i = 0; i < 2; i++) {
+        own.nodes.clock.advance(Duration.ofSeconds(35));
+        member.consumerHeartbeat("t");
+      }
+      await().until(() -> latest(monitor, "t") == 2);
+
+      assertThat(committed(member.client, "t", true)).isEqualTo(-1);
+      assertThat(latest(member.client, "t")).isOne();
     }
   }
 
@@ -330,13 +376,14 @@ class GroupPositionsTest {
   void aReaderWithoutAGroupIsSentToTheStartOfARecreatedTopic() throws Exception {
     create(admin, "assigned", 1);
     publish(cluster, "assigned", 0, "old", "old");
-    try (RawClient reader = new RawClient(cluster.port(1))) {
+    try (RawClient reader = new RawClient(cluster.port(1));
+        RawClient second = new RawClient(cluster.port(1))) {
       assertThat(fetch(reader, "assigned", 0)).isEqualTo(Errors.NONE);
       recreate("assigned");
       publish(cluster, "assigned", 0, "first", "second", "third");
 
       assertThat(fetch(reader, "assigned", 2)).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
-      assertThat(List.of(latest(reader, "assigned"), latest(reader, "assigned")))
+      assertThat(List.of(latest(second, "assigned"), latest(reader, "assigned")))
           .containsExactly(0L, 3L);
       assertThat(fetch(reader, "assigned", 2)).isEqualTo(Errors.NONE);
     }
@@ -344,16 +391,8 @@ class GroupPositionsTest {
 
   @Test
   void aMonitorWithTheMembersIdDoesNotTakeItsStart() throws Exception {
-    create(admin, "taken", 1);
-    publish(cluster, "taken", 0, "old");
-    try (var before = member("taken", "classic")) {
-      assertThat(positions(before)).containsExactly(1L);
-    }
-    publish(cluster, "taken", 0, "new");
-
-    try (RawMember member = new RawMember(new RawClient(cluster.port(1)), "taken");
+    try (RawMember member = returning(cluster, "taken");
         RawClient monitor = new RawClient(cluster.port(1))) {
-      await().until(() -> member.consumerHeartbeat("taken").assignment() != null);
       assertThat(committed(member.client, "taken", true)).isEqualTo(-1);
       var unused = latest(monitor, "taken");
       unused = latest(member.client, "taken"); // The program's own endOffsets.
@@ -365,16 +404,8 @@ class GroupPositionsTest {
   /** As after its first request has claimed the partition, and its coordinator has died. */
   @Test
   void aMemberMayAskForItsOffsetsOnANewConnection() throws Exception {
-    create(admin, "again", 1);
-    publish(cluster, "again", 0, "old");
-    try (var before = member("again", "consumer")) {
-      assertThat(positions(before)).containsExactly(1L);
-    }
-    publish(cluster, "again", 0, "new");
-
-    try (RawMember member = new RawMember(new RawClient(cluster.port(1)), "again");
+    try (RawMember member = returning(cluster, "again");
         RawClient next = new RawClient(cluster.port(1))) {
-      await().until(() -> member.consumerHeartbeat("again").assignment() != null);
       admin.listConsumerGroupOffsets(Map.of("again", only("again"))).all().get(); // It claims.
 
       assertThat(committed(next, "again", true)).isEqualTo(-1);
@@ -389,16 +420,8 @@ class GroupPositionsTest {
   /** Like kafka-python, both clients have the same id, and ask for no stable offsets. */
   @Test
   void aMemberMayAskForTheEndTwiceAndAMonitorWithItsIdSeesThePresentEnd() throws Exception {
-    create(admin, "python", 1);
-    publish(cluster, "python", 0, "old");
-    try (var before = member("python", "consumer")) {
-      assertThat(positions(before)).containsExactly(1L);
-    }
-    publish(cluster, "python", 0, "new");
-
-    try (RawMember member = new RawMember(new RawClient(cluster.port(1)), "python");
+    try (RawMember member = returning(cluster, "python");
         RawClient monitor = new RawClient(cluster.port(1))) {
-      await().until(() -> member.consumerHeartbeat("python").assignment() != null);
       assertThat(committed(monitor, "python", false)).isEqualTo(-1); // It claims the partition.
       assertThat(committed(member.client, "python", false)).isEqualTo(-1);
       assertThat(List.of(latest(member.client, "python"), latest(member.client, "python")))

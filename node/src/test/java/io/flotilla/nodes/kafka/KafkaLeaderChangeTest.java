@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
-import io.flotilla.node.router.ResumePoints;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -123,41 +122,6 @@ class KafkaLeaderChangeTest {
       assertThat(Records.read(raw, Records.fetch("orders", 1_000_000)).errorCode())
           .as("only a leader may reset a consumer")
           .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER.code());
-    }
-  }
-
-  @Test
-  void aNodeThatRestartsLearnsWhereAMemberGoesOn(@TempDir Path dir) throws Exception {
-    try (KafkaCluster cluster = new KafkaCluster(3, dir)) {
-      cluster.nodes.flotilla(0, "topic", "create", "orders", "--partitions", "1");
-      try (var producer = cluster.producer()) {
-        producer.send(new ProducerRecord<>("orders", "old")).get();
-      }
-      String first = KafkaCluster.HOST + ":" + cluster.singlePort(1);
-      Object[] settings = {
-        "bootstrap.servers", first, "group.id", "g", "client.id", "c", "enable.auto.commit", false
-      };
-      for (int start = 0; start < 2; start++) {
-        try (var member = cluster.consumer(settings)) {
-          member.subscribe(List.of("orders"));
-          await()
-              .pollInSameThread()
-              .atMost(Duration.ofSeconds(30))
-              .until(() ->
-                  member.poll(Duration.ofMillis(20)).isEmpty() && !member.assignment().isEmpty());
-          assertThat(member.position(ORDERS)).isOne();
-        }
-      }
-      var id = cluster.nodes.router(1).image().existingTopic("orders", 0).partition(0);
-
-      cluster.nodes.kill(2);
-      cluster.nodes.begin(2).get(60, TimeUnit.SECONDS);
-
-      var router = cluster.nodes.router(2);
-      long reader = ResumePoints.reader(0, "c");
-      await()
-          .atMost(Duration.ofSeconds(30))
-          .until(() -> router.resumePoints().answer(reader, id, 1, _ -> false) > 0);
     }
   }
 

@@ -229,8 +229,7 @@ public final class Broker {
     topics = new TopicApi(topicCalls, onDemand, pages, self, orderedWork, sender);
     groups = new GroupApi(router, pages, groupCalls, offsets);
     kafkaGroups =
-        new KafkaGroupApi(
-            router, groupCalls, offsets, grouping.coordinators(), transactionCalls, ownWork);
+        new KafkaGroupApi(router, groupCalls, offsets, grouping.coordinators(), transactionCalls);
     kafkaTransactions = new KafkaTransactionApi(groupCalls, transactionCalls);
     kafkaListings = new KafkaListingApi(groupCalls, transactionCalls, offsets);
     shareGroups = new ShareGroupApi(groupCalls, offsets, kafkaGroups);

@@ -6,6 +6,7 @@ import io.flotilla.node.core.log.EvictedPart;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.offsets.OffsetRows;
 import io.flotilla.node.core.offsets.PendingOffsets;
+import io.flotilla.node.core.offsets.ResumePoints;
 import io.flotilla.node.core.work.WorkRows;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.GroupKinds;
@@ -13,16 +14,20 @@ import io.flotilla.node.model.Isolation;
 import io.flotilla.node.model.Owners;
 import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.EndResumePoints;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.ResolveFailing;
+import io.flotilla.proto.state.v1.ResumePoint;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.StoredBatch;
+import java.util.Collection;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +46,7 @@ public final class OffsetProposer {
 
   private final View view;
   private final Set<String> unread = ConcurrentHashMap.newKeySet();
+  private final Set<EndResumePoints> ending = ConcurrentHashMap.newKeySet();
   private final Map<String, Runnable> listeners = new ConcurrentHashMap<>();
 
   OffsetProposer(Partition partition, View view) {
@@ -179,6 +185,27 @@ public final class OffsetProposer {
         && row.getGeneration() >= bornGeneration
         && row.hasKafka()
         && row.getOrder().getSequence() >= 0;
+  }
+
+  /** See {@link ResumePoints}. */
+  public Collection<ResumePoint> resumePoints(long reader) {
+    return ResumePoints.of(view, partition.rows().prefix(), reader).values();
+  }
+
+  /**
+   * Ends resume points, unless they are set again meanwhile. If that fails, as after a change of
+   * leader, they stay until the next call.
+   *
+   * @param later runs a task when their time is over
+   */
+  public void endResumePoints(EndResumePoints points, Executor later) {
+    if (ending.add(points)) {
+      later.execute(() -> {
+        var unused =
+            propose(OffsetCommand.newBuilder().setEndResume(points).build())
+                .whenComplete((_, _) -> ending.remove(points));
+      });
+    }
   }
 
   /** A consumer group's committed offset; null when it has none. */

@@ -50,7 +50,6 @@ public final class Router {
   private final MetadataLease lease = new MetadataLease(this);
   private final ProducerIds producerIds = new ProducerIds(this, lease);
   private final EpochFence epochFence = new EpochFence();
-  private final ResumePoints resumePoints;
   private final AddressBook addresses;
   private final SettingsInForce settings;
   private final NodeClock clock;
@@ -68,7 +67,6 @@ public final class Router {
       SettingsInForce settings,
       NodeClock clock) {
     this.clock = clock;
-    this.resumePoints = new ResumePoints(clock);
     this.settings = settings;
     this.nodeId = nodeId;
     this.raft = raft;
@@ -170,7 +168,7 @@ public final class Router {
                 > group.nodeIds().size());
   }
 
-  public boolean isSilent(int node) {
+  private boolean isSilent(int node) {
     return conditions().of(node).getCondition() == Condition.CONDITION_SILENT;
   }
 
@@ -317,10 +315,6 @@ public final class Router {
 
   public EpochFence epochFence() {
     return epochFence;
-  }
-
-  public ResumePoints resumePoints() {
-    return resumePoints;
   }
 
   public Outages outages() {

@@ -140,7 +140,7 @@ final class OffsetLedger {
         next.committedMs = timeMs;
         next.delivered = Math.max(next.delivered, next.offset);
       }
-      case DELETE, WORK, RESOLVE, ACTION_NOT_SET ->
+      case DELETE, WORK, RESOLVE, RESUME, END_RESUME, ACTION_NOT_SET ->
           throw new IllegalStateException("not one of these");
     }
     next.generation = command.getGeneration();

@@ -110,10 +110,6 @@ public record LeaderOffsetCalls(Router router) {
   /** Handles a read request from another node. */
   public CompletableFuture<ReadOffsetsResponse> read(
       ReadOffsetsRequest request, RequestContext context) {
-    if (request.getReader() != 0) {
-      new ResumeNews(router).hear(request);
-      return CompletableFuture.completedFuture(ReadOffsetsResponse.getDefaultInstance());
-    }
     return context.toPartitions(request.getPartitionIdsCount(), () -> readEach(request, context));
   }
 
@@ -141,6 +137,9 @@ public record LeaderOffsetCalls(Router router) {
 
   CompletableFuture<OffsetSnapshot> read(
       Partition partition, ReadOffsetsRequest request, RequestContext context) {
+    if (request.getReader() != 0) {
+      return new ResumeCalls(router).here(partition, request.getReader(), context);
+    }
     // "No offset" would make a consumer skip events. A standby shows its offsets to operators.
     FlotillaException restoring =
         request.getLinearizable() ? partition.gate().ofWrite() : partition.gate().ofRead();

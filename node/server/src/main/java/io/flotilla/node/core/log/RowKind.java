@@ -91,6 +91,8 @@ public enum RowKind {
   COMMAND_PIECES(22, Restore.DROPS),
   /** Number (8) → when it expires (8), the key in CALL_IDS. And 0 (8) → the last number (8). */
   CALL_IDS_BY_NUMBER(23, Restore.REBUILDS),
+  /** Reader (8), consumer group's name → ResumePoint. */
+  RESUME_POINTS(24, Restore.DROPS),
   ;
 
   /** What a restore from a backup does about a kind. RestoredRowsTest checks it. */

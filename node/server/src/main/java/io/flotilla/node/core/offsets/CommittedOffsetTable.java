@@ -14,6 +14,7 @@ import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.CommitOffset;
 import io.flotilla.proto.state.v1.CommitOrder;
+import io.flotilla.proto.state.v1.EndResumePoints;
 import io.flotilla.proto.state.v1.EndTransaction;
 import io.flotilla.proto.state.v1.ImportOffsets;
 import io.flotilla.proto.state.v1.OffsetCommand;
@@ -72,6 +73,9 @@ public final class CommittedOffsetTable {
       return ApplyContext.outcome(ErrorReason.ERROR_REASON_HISTORY_LOST);
     }
     long timeMs = Math.max(at.timeMs(), log.state().getLastAppendTimeUnixMs());
+    if (command.hasEndResume()) {
+      return of(at).endResume(command.getEndResume(), at.batch());
+    }
     AppendOutcome outcome = of(at).apply(at, command, timeMs);
     if (outcome.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED) {
       log.ensureStateRow(at.batch());
@@ -132,7 +136,7 @@ public final class CommittedOffsetTable {
     OffsetState now =
         stored == null || stored.getGeneration() < command.getBornGeneration() ? null : stored;
     boolean changesWork = command.hasWork() || command.hasResolve();
-    if (now != null && !changesWork && isFenced(command, now)) {
+    if (now != null && !changesWork && !command.hasResume() && isFenced(command, now)) {
       return refused(ErrorReason.ERROR_REASON_MEMBER_FENCED, now);
     }
     boolean ofConsumer =
@@ -155,7 +159,8 @@ public final class CommittedOffsetTable {
       case RESET -> reset(command, now, timeMs, version, log, batch);
       case WORK, RESOLVE -> work(command, now, timeMs, version, log, batch);
       case DELETE -> delete(command, stored, batch);
-      case ACTION_NOT_SET ->
+      case RESUME -> resume(at, command, now, timeMs);
+      case END_RESUME, ACTION_NOT_SET ->
           throw new IllegalStateException("a committed offset's command is of a newer version");
     };
   }
@@ -183,10 +188,7 @@ public final class CommittedOffsetTable {
         from,
         to,
         (key, value) -> {
-          OffsetState row = OffsetRows.parse(prefix.partition(), value);
-          count(row, -1);
-          clearWork(OffsetRows.group(key), row, batch);
-          batch.delete(Table.COMMITTED_OFFSETS, key);
+          remove(OffsetRows.group(key), OffsetRows.parse(prefix.partition(), value), batch);
         });
     for (SavedOffset saved : command.getOffsetsList()) {
       OffsetState row =
@@ -238,6 +240,29 @@ public final class CommittedOffsetTable {
               : inGeneration(now, generation);
       put(command, next.setGeneration(generation).build(), batch);
     }
+    return AppendOutcome.getDefaultInstance();
+  }
+
+  private AppendOutcome resume(
+      ApplyContext at, OffsetCommand command, @Nullable OffsetState now, long timeMs) {
+    if (now == null) { // First, since it deletes the points of an earlier group with this name.
+      var unused = fence(command, null, timeMs, at.batch());
+    }
+    OffsetState row = row(command.getGroup(), at.batch());
+    if (row.getNoOffset()) {
+      write(command.getGroup(), row, ResumePoints.set(at, command, row), at.batch());
+    }
+    return AppendOutcome.getDefaultInstance();
+  }
+
+  private AppendOutcome endResume(EndResumePoints end, WriteBatch batch) {
+    ResumePoints.of(batch, prefix, end.getReader())
+        .forEach((group, point) -> {
+          if (point.getVersion() <= end.getVersion()) {
+            OffsetState row = row(group, batch);
+            write(group, row, ResumePoints.without(end.getReader(), row), batch);
+          }
+        });
     return AppendOutcome.getDefaultInstance();
   }
 
@@ -391,8 +416,8 @@ public final class CommittedOffsetTable {
     if (commits) {
       CommitOffset commit = own.getCommit();
       pending.cancelBefore(group, commit, own.getVersion(), batch);
-      OffsetState.Builder next =
-          Objects.requireNonNull(OffsetRows.read(batch, prefix, group)).toBuilder();
+      OffsetState before = row(group, batch);
+      OffsetState.Builder next = before.toBuilder();
       if (next.hasOrder()
           && next.getOrder().getCommitterId() == commit.getOrder().getCommitterId()
           && !isSuperseded(commit, next)) {
@@ -401,7 +426,7 @@ public final class CommittedOffsetTable {
       PartitionState log = at.log().state();
       OffsetState row =
           committed(next, commit, Math.max(at.timeMs(), log.getLastAppendTimeUnixMs()), log);
-      batch.put(Table.COMMITTED_OFFSETS, OffsetRows.key(prefix, group), row.toByteArray());
+      write(group, before, row, batch);
     }
   }
 
@@ -417,7 +442,7 @@ public final class CommittedOffsetTable {
     } else if (offset < next.getOffset()) {
       next.clearMark().clearOlderMark(); // A rate across the jump would be too low.
     }
-    next.clearKafka().setNoOffset(offset < 0);
+    next.clearKafka().clearResumeReaders().setNoOffset(offset < 0);
     if (commit.hasKafka()) {
       next.setKafka(commit.getKafka());
     }
@@ -524,8 +549,7 @@ public final class CommittedOffsetTable {
       mark(next, log);
     }
     OffsetState written = next.build();
-    batch.put(
-        Table.COMMITTED_OFFSETS, OffsetRows.key(prefix, command.getGroup()), written.toByteArray());
+    write(command.getGroup(), now, written, batch);
     return outcome.setCommittedOffset(written).build();
   }
 
@@ -541,11 +565,28 @@ public final class CommittedOffsetTable {
     if (stored == null || used) {
       return refused(ErrorReason.ERROR_REASON_UNSPECIFIED, stored);
     }
-    count(stored, -1);
     pending.cancelAll(command.getGroup(), batch);
-    clearWork(command.getGroup(), stored, batch);
-    batch.delete(Table.COMMITTED_OFFSETS, OffsetRows.key(prefix, command.getGroup()));
+    remove(command.getGroup(), stored, batch);
     return AppendOutcome.getDefaultInstance();
+  }
+
+  private void remove(String group, OffsetState row, WriteBatch batch) {
+    count(row, -1);
+    clearWork(group, row, batch);
+    ResumePoints.keepListed(batch, prefix, group, row, OffsetState.getDefaultInstance());
+    batch.delete(Table.COMMITTED_OFFSETS, OffsetRows.key(prefix, group));
+  }
+
+  private OffsetState row(String group, View view) {
+    return Objects.requireNonNull(OffsetRows.read(view, prefix, group));
+  }
+
+  private void write(
+      String group, @Nullable OffsetState before, OffsetState next, WriteBatch batch) {
+    if (before != null) {
+      ResumePoints.keepListed(batch, prefix, group, before, next);
+    }
+    batch.put(Table.COMMITTED_OFFSETS, OffsetRows.key(prefix, group), next.toByteArray());
   }
 
   private OffsetState put(OffsetCommand command, OffsetState state, WriteBatch batch) {
@@ -561,7 +602,7 @@ public final class CommittedOffsetTable {
           pending.cancelAll(group, batch);
         }
       }
-      batch.put(Table.COMMITTED_OFFSETS, OffsetRows.key(prefix, group), next.toByteArray());
+      write(group, before, next, batch);
     }
     return next;
   }

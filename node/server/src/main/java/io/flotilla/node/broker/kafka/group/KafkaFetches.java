@@ -3,17 +3,17 @@ package io.flotilla.node.broker.kafka.group;
 import com.google.common.collect.Lists;
 import io.flotilla.node.broker.group.OffsetRouting;
 import io.flotilla.node.broker.group.OffsetRouting.OffsetUpdate;
-import io.flotilla.node.broker.group.ResumeNews;
 import io.flotilla.node.broker.kafka.group.KafkaGroupApi.Offset;
 import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.core.offsets.ResumePoints;
+import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.KafkaRefusal;
 import io.flotilla.node.model.PartitionId;
-import io.flotilla.node.router.ResumePoints;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.KafkaCallRequest;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
@@ -22,11 +22,11 @@ import io.flotilla.proto.internal.v1.OffsetSnapshot;
 import io.flotilla.proto.internal.v1.ReadOffsetsRequest;
 import io.flotilla.proto.state.v1.ClaimOffset;
 import io.flotilla.proto.state.v1.OffsetState;
+import io.flotilla.proto.state.v1.ResumePoint;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -34,14 +34,14 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads committed offsets for Kafka clients. Thread-safe; non-blocking. */
-record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets, Executor ownWork) {
+record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets) {
   /**
    * Returns only offsets that were read after their partition's claim, so that no commit of an
    * earlier owner can arrive afterwards. Fails as a whole if an offset cannot be read: Java's admin
@@ -71,15 +71,14 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets, Exec
                 if (ids.stream().anyMatch(id -> router.outages().ms(id) > 0)) {
                   throw OffsetParts.offline();
                 }
-                Map<PartitionId, Long> owned =
-                    asker.member() || known.getFromMember()
-                        ? generations(claimed, known)
-                        : Map.of();
+                boolean ofMember = asker.member() || known.getFromMember();
                 return read(request(group, known, stable), ids, parts, starts, context)
                     .thenCompose(stored -> claim(group, claimed, known, stored, context))
                     .thenCompose(changed ->
                         read(request(group, known, true), changed, parts, starts, context))
-                    .thenCompose(read -> resume(group, owned, starts, asker.clientId(), context));
+                    .thenCompose(read ->
+                        resume(
+                            group, ofMember ? claimed : List.of(), known, starts, asker, context));
               })
               .thenApply(done -> parts.results());
         });
@@ -129,65 +128,61 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets, Exec
                 ids.get(i), OffsetParts.command(group, known, i).setClaim(fence).build(), null));
       }
     }
-    return OffsetParts.inSteps(
-            claims,
-            context,
-            some ->
-                offsets
-                    .updateAll(some, context.asking(OffsetParts.ANSWER_MAX))
-                    .thenAccept(results ->
-                        some.forEach(
-                            one -> requireAnswer(OffsetParts.failure(results.get(one.id()))))))
+    return update(claims, KafkaFetches::requireAnswer, context)
         .thenApply(done -> Lists.transform(claims, OffsetUpdate::id));
   }
 
-  /** Of the partitions that a member owns. */
-  private static Map<PartitionId, Long> generations(
-      List<PartitionId> ids, KafkaCallResponse known) {
-    Map<PartitionId, Long> owned = new HashMap<>();
-    for (int i = 0; i < known.getGenerationsCount(); i++) {
-      if (known.getGenerations(i) != 0) {
-        owned.put(ids.get(i), known.getGenerations(i));
-      }
-    }
-    return owned;
-  }
-
   /**
-   * Tells the nodes that the client will ask for "latest". A monitor must see the true end. So only
-   * a request with a member's connection or client id does.
+   * Tells the partitions that the client will ask for "latest". A monitor must see the true end. So
+   * only a request with a member's connection or client id does.
    */
   private CompletableFuture<Void> resume(
       String group,
-      Map<PartitionId, Long> generations,
+      List<PartitionId> ids,
+      KafkaCallResponse known,
       KafkaStarts starts,
-      String clientId,
+      KafkaGroupApi.Asker asker,
       RequestContext context) {
-    List<PartitionId> ids =
-        generations.keySet().stream().filter(id -> starts.resumeMs(id) != 0).toList();
-    if (!ids.isEmpty() && router.resumePoints().isFull()) {
-      throw KafkaRefusal.COORDINATOR_LOAD_IN_PROGRESS.because(
-          "too many consumers are starting without a committed offset");
+    if (ids.isEmpty() || router.image().featureLevel() < FeatureLevel.SAFE_DEFAULTS) {
+      return CompletableFuture.completedFuture(null);
     }
-    long reader = ResumePoints.reader(context.caller().owner(), clientId);
+    long reader = ResumePoints.reader(context.caller().owner(), asker.clientId());
+    List<OffsetUpdate> points = new ArrayList<>();
+    for (int i = 0; i < known.getGenerationsCount(); i++) {
+      long endMs = starts.resumeMs(ids.get(i));
+      if (endMs != 0 && known.getGenerations(i) != 0) {
+        var point = ResumePoint.newBuilder().setReader(reader).setEndUnixMs(endMs);
+        points.add(
+            new OffsetUpdate(
+                ids.get(i), OffsetParts.command(group, known, i).setResume(point).build(), null));
+      }
+    }
+    return update(points, KafkaFetches::requirePoint, context);
+  }
+
+  private CompletableFuture<Void> update(
+      List<OffsetUpdate> all, Consumer<FlotillaException> onFailure, RequestContext context) {
     return OffsetParts.inSteps(
-        ids,
+        all,
         context,
-        some -> {
-          var request = ReadOffsetsRequest.newBuilder().setReader(reader).setGroup(group);
-          request.setValidMs(ResumePoints.VALID.toMillis());
-          for (PartitionId id : some) {
-            request.addPartitionIds(id.toLong()).putResumeUnixMs(id.toLong(), starts.resumeMs(id));
-            request.putResumeGenerations(id.toLong(), generations.getOrDefault(id, 0L));
-          }
-          return new ResumeNews(router).tellAll(request.build(), context, ownWork);
-        });
+        some ->
+            offsets
+                .updateAll(some, context.asking(OffsetParts.ANSWER_MAX))
+                .thenAccept(results ->
+                    some.stream()
+                        .map(one -> OffsetParts.failure(results.get(one.id())))
+                        .filter(Objects::nonNull)
+                        .forEach(onFailure)));
+  }
+
+  /** Without its point the member would skip events, so it has to ask again. */
+  private static void requirePoint(FlotillaException why) {
+    throw KafkaRefusal.COORDINATOR_LOAD_IN_PROGRESS.because(String.valueOf(why.getMessage()));
   }
 
   /** After any other error no earlier owner can commit either. */
-  private static void requireAnswer(@Nullable FlotillaException why) {
-    if (why != null
-        && (OffsetParts.isRetriable(why) || why.reason() == ErrorReason.ERROR_REASON_INTERNAL)) {
+  private static void requireAnswer(FlotillaException why) {
+    if (OffsetParts.isRetriable(why) || why.reason() == ErrorReason.ERROR_REASON_INTERNAL) {
       throw OffsetParts.asRetriable(why);
     }
   }

@@ -34,7 +34,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -106,14 +105,13 @@ public final class KafkaGroupApi {
       GroupCalls groups,
       OffsetRouting routing,
       GroupCoordinators coordinators,
-      TransactionCalls transactions,
-      Executor ownWork) {
+      TransactionCalls transactions) {
     this.router = router;
     this.groups = groups;
     this.calls = new KafkaCalls(router, groups, coordinators);
     this.members = new KafkaMembers(router, calls, new TopicRegexes());
     this.commits = new KafkaCommits(router, calls, routing, transactions);
-    this.offsets = new KafkaFetches(router, calls, routing, ownWork);
+    this.offsets = new KafkaFetches(router, calls, routing);
     this.changes =
         new GroupChanges(router, groups, new GroupDescriber(router, groups, routing), routing);
   }

@@ -1,8 +1,8 @@
 package io.flotilla.node.broker.kafka.group;
 
 import io.flotilla.node.broker.group.GroupLag;
+import io.flotilla.node.core.offsets.ResumePoints;
 import io.flotilla.node.model.PartitionId;
-import io.flotilla.node.router.ResumePoints;
 import io.flotilla.proto.internal.v1.KafkaCallResponse;
 import io.flotilla.proto.internal.v1.OffsetSnapshot;
 import io.flotilla.proto.state.v1.GroupTopic;

@@ -14,6 +14,7 @@ import io.flotilla.node.broker.stream.QuotaMeter;
 import io.flotilla.node.broker.stream.SerialExecutor;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.core.offsets.ResumePoints;
 import io.flotilla.node.metrics.TrafficMeters.Rack;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Isolation;
@@ -21,7 +22,6 @@ import io.flotilla.node.model.LeaderEpochs;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.partition.Partition;
-import io.flotilla.node.router.ResumePoints;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
@@ -63,9 +63,10 @@ final class RecordFetch {
   private static final long WAIT_MS_MAX = ReadChecks.FETCH_WAIT_MS_MAX;
 
   private volatile CompletableFuture<Fetched> result = new CompletableFuture<>();
-  private volatile long reader; // A hash, so it is computed at most once.
   private final long beganNanos = System.nanoTime();
+  private final long beganMs;
   private final Router router;
+  private final Resets resets;
   private final RequestContext context;
   private final QuotaMeter quota;
   private final Request request;
@@ -89,13 +90,16 @@ final class RecordFetch {
 
   RecordFetch(
       Router router,
+      Resets resets,
       BatchLimits limits,
       Time time,
       RequestContext context,
       QuotaMeter quota,
       Request request,
       BooleanSupplier leaving) {
+    this.beganMs = router.clock().unixMs();
     this.router = router;
+    this.resets = resets;
     this.context = context;
     this.quota = quota;
     this.request = request;
@@ -131,9 +135,7 @@ final class RecordFetch {
   private CompletableFuture<RecordPart> place(RecordPart part, TopicInfo topic) {
     PartitionId id = topic.partition(part.wanted.partition());
     requireSameLog(part.wanted, topic);
-    if (router.resumePoints().mayHaveAny()) {
-      router.resumePoints().fetches(reader(), id, request.session().hashCode());
-    }
+    request.session().lastReads.fetches(id, beganMs);
     part.topic = topic;
     Partition local = router.readable(id);
     if (local == null && !request.forwards()) {
@@ -168,19 +170,11 @@ final class RecordFetch {
     if (part.wanted.offset() <= firstNew) {
       return part;
     }
-    request.session().lastReads.forget(part.wanted);
-    router
-        .resumePoints()
-        .add(reader(), part.id(), new ResumePoints.Start("", 0, readMs), ResumePoints.VALID);
+    request.session().lastReads.forget(part.wanted, part.id());
+    resets.add(
+        ResumePoints.reader(context.caller().owner(), request.clientId()), part.id(), readMs);
     throw new FlotillaException(
         ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE, "the topic was created again");
-  }
-
-  private long reader() {
-    if (reader == 0) {
-      reader = ResumePoints.reader(context.caller().owner(), request.clientId());
-    }
-    return reader;
   }
 
   private void requireSameLog(RecordReadApi.Wanted wanted, TopicInfo topic) {

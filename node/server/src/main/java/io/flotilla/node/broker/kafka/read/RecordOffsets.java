@@ -1,6 +1,7 @@
 package io.flotilla.node.broker.kafka.read;
 
 import io.flotilla.batch.BatchLimits;
+import io.flotilla.node.broker.group.ResumeCalls;
 import io.flotilla.node.broker.kafka.read.RecordReadApi.Answer;
 import io.flotilla.node.broker.kafka.read.RecordReadApi.Question;
 import io.flotilla.node.broker.read.OffsetLookup;
@@ -10,11 +11,11 @@ import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.core.offsets.ResumePoints;
 import io.flotilla.node.model.Isolation;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.LeaderCall;
-import io.flotilla.node.router.ResumePoints;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Position;
@@ -46,32 +47,34 @@ final class RecordOffsets {
   }
 
   CompletableFuture<List<Answer>> answer(
-      List<Question> questions, String clientId, int connection) {
+      List<Question> questions, String clientId, LastReads connection, Resets resets) {
     long reader = ResumePoints.reader(context.caller().owner(), clientId);
-    return each(questions, (topic, asked) -> resume(topic, asked, reader, connection));
+    return each(questions, (topic, asked) -> resume(topic, asked, reader, connection, resets));
   }
 
+  /** A consumer without a position asks for the start or the end. Either ends its points. */
   private CompletableFuture<Answer> resume(
-      TopicInfo topic, Question asked, long reader, int connection) {
-    ResumePoints points = router.resumePoints();
-    PartitionId id = topic.partition(asked.partition());
-    CompletableFuture<Answer> answer =
-        asked.timeMs() == RecordReadApi.LATEST
-            ? endAt(
-                topic,
-                id.partition(),
-                points.answer(reader, id, connection, group -> hasCommitted(group, id)))
-            : answer(topic, id.partition(), asked.timeMs());
-    return answer.thenApply(found -> { // After an error the client asks again.
-      points.answered(reader, id);
-      return found;
-    });
-  }
-
-  /** A node without a replica cannot tell. */
-  private boolean hasCommitted(String group, PartitionId id) {
-    Partition local = router.local(id);
-    return local != null && !group.isEmpty() && local.committedOffsets().get(group) != null;
+      TopicInfo topic, Question asked, long reader, LastReads connection, Resets resets) {
+    int partition = asked.partition();
+    boolean latest = asked.timeMs() == RecordReadApi.LATEST;
+    if (!latest && asked.timeMs() != RecordReadApi.EARLIEST) {
+      return answer(topic, partition, asked.timeMs());
+    }
+    PartitionId id = topic.partition(partition);
+    long resetMs = connection.hasFetched(id, 0) ? 0 : resets.readMs(reader, id);
+    return (latest ? endAt(topic, partition, resetMs) : answer(topic, partition, asked.timeMs()))
+        .thenCompose(found ->
+            new ResumeCalls(router)
+                .ask(id, reader, context)
+                .thenApply(points -> {
+                  if (resetMs != 0) { // Only now, since the client asks again after an error.
+                    resets.remove(reader, id);
+                  }
+                  return points.hasResumeOffset()
+                          && !connection.hasFetched(id, points.getResumeSetUnixMs())
+                      ? new Answer(Math.min(found.offset(), points.getResumeOffset()), -1, null)
+                      : found;
+                }));
   }
 
   /** The end of the log at a time; 0 = now. */

@@ -120,6 +120,7 @@ public final class RecordReadApi {
   /** An offset, and the timestamp of an event that was found by time. Both may be -1. */
   public record Answer(long offset, long timestampMs, @Nullable FlotillaException failure) {}
 
+  private final Resets resets = new Resets();
   private final Router router;
   private final BatchLimits limits;
   private final Time time;
@@ -137,7 +138,8 @@ public final class RecordReadApi {
   /** Completes on a call thread. */
   public CompletableFuture<Fetched> fetch(Admission call, Request request) {
     return call.serveParts((context, quota) ->
-        new RecordFetch(router, limits, time, context, quota, request, () -> leaving).run());
+        new RecordFetch(router, resets, limits, time, context, quota, request, () -> leaving)
+            .run());
   }
 
   /** Asks the leaders, which confirm the end of the log with a majority. */
@@ -150,7 +152,7 @@ public final class RecordReadApi {
       Session session) {
     return call.serveParts((context, quota) ->
         new RecordOffsets(router, context, isolation, forwards)
-            .answer(questions, clientId, session.hashCode()));
+            .answer(questions, clientId, session.lastReads, resets));
   }
 
   /**

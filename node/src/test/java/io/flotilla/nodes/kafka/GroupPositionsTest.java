@@ -241,7 +241,8 @@ class GroupPositionsTest {
       for (int node : List.of(leader % 3 + 1, (leader + 1) % 3 + 1)) {
         try (RawClient next = new RawClient(own.singlePort(node))) {
           assertThat(await().until(() -> latest(next, "t"), offset -> offset >= 0)).isOne();
-          await().until(() -> fetch(next, "t", 1) == Errors.NONE && latest(next, "t") == 2);
+          await().until(() -> fetch(next, "t", 1) == Errors.NONE);
+          assertThat(latest(next, "t")).isEqualTo(2);
         }
       }
     }
@@ -255,6 +256,7 @@ class GroupPositionsTest {
         RawClient other = new RawClient(own.port(1));
         RawClient monitor = new RawClient(own.port(1))) {
       assertThat(committed(member.client, "t", true)).isEqualTo(-1);
+      var unused = latest(other, "t");
       assertThat(fetch(other, "t", 1)).isEqualTo(Errors.NONE);
       assertThat(latest(other, "t")).isEqualTo(2);
       for (int i = 0; i < 2; i++) {
@@ -398,6 +400,18 @@ class GroupPositionsTest {
       unused = latest(member.client, "taken"); // The program's own endOffsets.
 
       assertThat(latest(member.client, "taken")).isEqualTo(1);
+    }
+  }
+
+  /** librdkafka does both: after a lost session, and when a program assigns a partition again. */
+  @Test
+  void aMemberThatStillFetchesOrBeginsAgainGetsItsStart() throws Exception {
+    try (RawMember member = returning(cluster, "twice")) {
+      for (int start = 0; start < 2; start++) {
+        assertThat(committed(member.client, "twice", true)).isEqualTo(-1);
+        assertThat(fetch(member.client, "twice", 2)).isEqualTo(Errors.NONE);
+        assertThat(latest(member.client, "twice")).isOne();
+      }
     }
   }
 

@@ -24,10 +24,7 @@ import java.util.concurrent.CompletableFuture;
 public record ResumeCalls(Router router) {
   private static final long AFTER_ANSWER_MS = Duration.ofMinutes(1).toMillis();
 
-  /**
-   * Call it after the leader was confirmed for the request. The time at which the points were set
-   * is by this node's clock, and never too early.
-   */
+  /** Call it after the leader was confirmed for the request. */
   public CompletableFuture<OffsetSnapshot> ask(
       PartitionId id, long reader, RequestContext context) {
     return new LeaderCall(router, context.direct())
@@ -44,23 +41,20 @@ public record ResumeCalls(Router router) {
     if (points.isEmpty()) {
       return CompletableFuture.completedFuture(OffsetSnapshot.getDefaultInstance());
     }
-    long endMs = Long.MAX_VALUE;
-    OffsetSnapshot.Builder all = OffsetSnapshot.newBuilder();
-    EndResumePoints.Builder ending = EndResumePoints.newBuilder().setReader(reader);
-    for (ResumePoint one : points) {
-      endMs = Math.min(endMs, one.getEndUnixMs());
-      all.setResumeSetUnixMs(Math.max(all.getResumeSetUnixMs(), one.getSetUnixMs()));
-      ending.setVersion(Math.max(ending.getVersion(), one.getVersion()));
-    }
+    long endMs = points.stream().mapToLong(ResumePoint::getEndUnixMs).min().orElseThrow();
+    long version = points.stream().mapToLong(ResumePoint::getVersion).max().orElseThrow();
     return context
         .lookups(led)
         .endAt(endMs, end)
         .thenApply(offset -> {
           led.committedOffsets()
               .endResumePoints(
-                  ending.build(),
+                  EndResumePoints.newBuilder().setReader(reader).setVersion(version).build(),
                   task -> CallThreads.after(router.clock(), AFTER_ANSWER_MS, Runnable::run, task));
-          return all.setResumeOffset(offset).setNowUnixMs(router.clock().unixMs()).build();
+          return OffsetSnapshot.newBuilder()
+              .setResumeOffset(offset)
+              .setResumeVersion(version)
+              .build();
         });
   }
 
@@ -74,8 +68,7 @@ public record ResumeCalls(Router router) {
           if (points.hasFailure()) {
             throw StatusMapper.fromFailure(points.getFailure());
           }
-          long ageMs = points.getNowUnixMs() - points.getResumeSetUnixMs();
-          return points.toBuilder().setResumeSetUnixMs(router.clock().unixMs() - ageMs).build();
+          return points;
         });
   }
 }

@@ -51,22 +51,15 @@ public final class ResumePoints {
         (key, value) ->
             points.put(
                 new String(Arrays.copyOfRange(key, from.length, key.length), UTF_8),
-                parse(prefix, value)));
+                prefix.parse(ResumePoint.parser(), value, "a resume point")));
     return points;
   }
 
   /** Stores a command's point, and returns the group's row that lists it. */
   static OffsetState set(ApplyContext at, OffsetCommand command, OffsetState row) {
-    KeyPrefix prefix = at.log().prefix();
-    long reader = command.getResume().getReader();
-    byte[] key = key(reader, command.getGroup());
-    byte[] stored = KIND.get(at.batch(), prefix, key);
-    ResumePoint.Builder next = stored == null ? null : parse(prefix, stored).toBuilder();
-    if (next == null || next.getGeneration() < command.getGeneration()) {
-      next = command.getResume().toBuilder();
-      next.setGeneration(command.getGeneration()).setSetUnixMs(at.timeMs());
-    }
-    KIND.put(at.batch(), prefix, key, next.setVersion(at.version()).build().toByteArray());
+    ResumePoint point = command.getResume().toBuilder().setVersion(at.version()).build();
+    long reader = point.getReader();
+    KIND.put(at.batch(), at.log().prefix(), key(reader, command.getGroup()), point.toByteArray());
     List<Long> readers = new ArrayList<>(without(reader, row).getResumeReadersList());
     readers.add(reader);
     return row.toBuilder()
@@ -96,9 +89,5 @@ public final class ResumePoints {
 
   private static byte[] key(long reader, String group) {
     return Bytes.concat(Longs.toByteArray(reader), group.getBytes(UTF_8));
-  }
-
-  private static ResumePoint parse(KeyPrefix prefix, byte[] row) {
-    return prefix.parse(ResumePoint.parser(), row, "a resume point");
   }
 }

@@ -64,7 +64,6 @@ final class RecordFetch {
 
   private volatile CompletableFuture<Fetched> result = new CompletableFuture<>();
   private final long beganNanos = System.nanoTime();
-  private final long beganMs;
   private final Router router;
   private final Resets resets;
   private final RequestContext context;
@@ -97,7 +96,6 @@ final class RecordFetch {
       QuotaMeter quota,
       Request request,
       BooleanSupplier leaving) {
-    this.beganMs = router.clock().unixMs();
     this.router = router;
     this.resets = resets;
     this.context = context;
@@ -135,7 +133,7 @@ final class RecordFetch {
   private CompletableFuture<RecordPart> place(RecordPart part, TopicInfo topic) {
     PartitionId id = topic.partition(part.wanted.partition());
     requireSameLog(part.wanted, topic);
-    request.session().lastReads.fetches(id, beganMs);
+    request.session().resumed.fetches(id);
     part.topic = topic;
     Partition local = router.readable(id);
     if (local == null && !request.forwards()) {
@@ -170,7 +168,7 @@ final class RecordFetch {
     if (part.wanted.offset() <= firstNew) {
       return part;
     }
-    request.session().lastReads.forget(part.wanted, part.id());
+    request.session().lastReads.forget(part.wanted);
     resets.add(
         ResumePoints.reader(context.caller().owner(), request.clientId()), part.id(), readMs);
     throw new FlotillaException(

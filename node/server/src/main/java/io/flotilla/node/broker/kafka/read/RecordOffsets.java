@@ -47,21 +47,21 @@ final class RecordOffsets {
   }
 
   CompletableFuture<List<Answer>> answer(
-      List<Question> questions, String clientId, LastReads connection, Resets resets) {
+      List<Question> questions, String clientId, Resumed connection, Resets resets) {
     long reader = ResumePoints.reader(context.caller().owner(), clientId);
     return each(questions, (topic, asked) -> resume(topic, asked, reader, connection, resets));
   }
 
   /** A consumer without a position asks for the start or the end. Either ends its points. */
   private CompletableFuture<Answer> resume(
-      TopicInfo topic, Question asked, long reader, LastReads connection, Resets resets) {
+      TopicInfo topic, Question asked, long reader, Resumed connection, Resets resets) {
     int partition = asked.partition();
     boolean latest = asked.timeMs() == RecordReadApi.LATEST;
     if (!latest && asked.timeMs() != RecordReadApi.EARLIEST) {
       return answer(topic, partition, asked.timeMs());
     }
     PartitionId id = topic.partition(partition);
-    long resetMs = connection.hasFetched(id, 0) ? 0 : resets.readMs(reader, id);
+    long resetMs = resets.readMs(reader, id);
     return (latest ? endAt(topic, partition, resetMs) : answer(topic, partition, asked.timeMs()))
         .thenCompose(found ->
             new ResumeCalls(router)
@@ -70,8 +70,7 @@ final class RecordOffsets {
                   if (resetMs != 0) { // Only now, since the client asks again after an error.
                     resets.remove(reader, id);
                   }
-                  return points.hasResumeOffset()
-                          && !connection.hasFetched(id, points.getResumeSetUnixMs())
+                  return points.hasResumeOffset() && connection.needs(id, points.getResumeVersion())
                       ? new Answer(Math.min(found.offset(), points.getResumeOffset()), -1, null)
                       : found;
                 }));

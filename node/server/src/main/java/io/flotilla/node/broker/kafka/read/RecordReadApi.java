@@ -35,6 +35,7 @@ public final class RecordReadApi {
     final RackRedirects redirects;
     final RelayTurns turns;
     final LastReads lastReads;
+    final Resumed resumed;
 
     /** How many fetches, from the current one on, must not wait. */
     final AtomicInteger hurried = new AtomicInteger();
@@ -46,6 +47,7 @@ public final class RecordReadApi {
 
     public Session(String listener, Supplier<Holding> holdings) {
       lastReads = new LastReads(holdings.get());
+      resumed = new Resumed(holdings.get());
       Holding heap = holdings.get();
       redirects = new RackRedirects(listener, heap);
       turns = new RelayTurns(heap); // A listener uses only one of the two.
@@ -152,7 +154,7 @@ public final class RecordReadApi {
       Session session) {
     return call.serveParts((context, quota) ->
         new RecordOffsets(router, context, isolation, forwards)
-            .answer(questions, clientId, session.lastReads, resets));
+            .answer(questions, clientId, session.resumed, resets));
   }
 
   /**

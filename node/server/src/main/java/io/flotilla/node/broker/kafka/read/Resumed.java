@@ -1,0 +1,42 @@
+package io.flotilla.node.broker.kafka.read;
+
+import io.flotilla.node.budget.Holding;
+import io.flotilla.node.model.PartitionId;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * The resume points that one connection is done with: it has asked for an offset, and has fetched
+ * since. A fetch alone proves nothing, since librdkafka may go on fetching a partition that it has
+ * lost. Thread-safe.
+ */
+final class Resumed {
+  private static final long PARTITION_BYTES = 96;
+  private static final int PARTITIONS_MAX = 10_000;
+
+  private record Told(long version, boolean fetched) {}
+
+  private final Map<PartitionId, Told> told = new HashMap<>();
+  private final Holding heap;
+
+  Resumed(Holding heap) {
+    this.heap = heap;
+  }
+
+  /** Notes that the connection gets an offset. Returns whether these points still apply to it. */
+  synchronized boolean needs(PartitionId id, long version) {
+    Told last = told.get(id);
+    if (last != null && last.version >= version) {
+      return !last.fetched;
+    }
+    if (last != null
+        || (told.size() < PARTITIONS_MAX && heap.tryResize(PARTITION_BYTES * (told.size() + 1)))) {
+      told.put(id, new Told(version, false));
+    }
+    return true;
+  }
+
+  synchronized void fetches(PartitionId id) {
+    told.computeIfPresent(id, (_, last) -> last.fetched ? last : new Told(last.version, true));
+  }
+}

@@ -392,6 +392,21 @@ class GroupPositionsTest {
   }
 
   @Test
+  void aReaderThatFindsThatStartItselfSeesThePresentEnd() throws Exception {
+    create(admin, "found", 1);
+    publish(cluster, "found", 0, "old");
+    try (RawClient reader = new RawClient(cluster.port(1))) {
+      assertThat(fetch(reader, "found", 0)).isEqualTo(Errors.NONE);
+      recreate("found");
+      publish(cluster, "found", 0, "first", "second");
+      assertThat(fetch(reader, "found", 1)).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
+
+      assertThat(fetch(reader, "found", 0)).isEqualTo(Errors.NONE);
+      assertThat(latest(reader, "found")).isEqualTo(2);
+    }
+  }
+
+  @Test
   void aMonitorWithTheMembersIdDoesNotTakeItsStart() throws Exception {
     try (RawMember member = returning(cluster, "taken");
         RawClient monitor = new RawClient(cluster.port(1))) {

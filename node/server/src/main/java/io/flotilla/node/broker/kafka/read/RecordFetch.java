@@ -133,7 +133,9 @@ final class RecordFetch {
   private CompletableFuture<RecordPart> place(RecordPart part, TopicInfo topic) {
     PartitionId id = topic.partition(part.wanted.partition());
     requireSameLog(part.wanted, topic);
-    request.session().resumed.fetches(id);
+    if (request.session().resumed.fetches(id)) {
+      resets.remove(reader(), id);
+    }
     part.topic = topic;
     Partition local = router.readable(id);
     if (local == null && !request.forwards()) {
@@ -169,10 +171,14 @@ final class RecordFetch {
       return part;
     }
     request.session().lastReads.forget(part.wanted);
-    resets.add(
-        ResumePoints.reader(context.caller().owner(), request.clientId()), part.id(), readMs);
+    request.session().resumed.reset(part.id());
+    resets.add(reader(), part.id(), readMs);
     throw new FlotillaException(
         ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE, "the topic was created again");
+  }
+
+  private long reader() {
+    return ResumePoints.reader(context.caller().owner(), request.clientId());
   }
 
   private void requireSameLog(RecordReadApi.Wanted wanted, TopicInfo topic) {

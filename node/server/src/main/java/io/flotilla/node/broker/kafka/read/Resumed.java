@@ -29,14 +29,25 @@ final class Resumed {
     if (last != null && last.version >= version) {
       return !last.fetched;
     }
-    if (last != null
-        || (told.size() < PARTITIONS_MAX && heap.tryResize(PARTITION_BYTES * (told.size() + 1)))) {
-      told.put(id, new Told(version, false));
-    }
+    note(id, version);
     return true;
   }
 
-  synchronized void fetches(PartitionId id) {
-    told.computeIfPresent(id, (_, last) -> last.fetched ? last : new Told(last.version, true));
+  /** Notes that the connection has lost its position; see {@link Resets}. */
+  synchronized void reset(PartitionId id) {
+    note(id, 0);
+  }
+
+  private void note(PartitionId id, long version) {
+    if (told.containsKey(id)
+        || (told.size() < PARTITIONS_MAX && heap.tryResize(PARTITION_BYTES * (told.size() + 1)))) {
+      told.put(id, new Told(version, false));
+    }
+  }
+
+  /** Notes a fetch. Returns whether it shows that the connection has found a position. */
+  synchronized boolean fetches(PartitionId id) {
+    Told last = told.get(id);
+    return last != null && !last.fetched && told.replace(id, last, new Told(last.version, true));
   }
 }

@@ -1,5 +1,8 @@
 package io.flotilla.nodes.kafka;
 
+import static io.flotilla.nodes.kafka.RawReads.committed;
+import static io.flotilla.nodes.kafka.RawReads.fetch;
+import static io.flotilla.nodes.kafka.RawReads.latest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -17,7 +20,6 @@ import io.flotilla.proto.internal.v1.Proposal;
 import io.flotilla.proto.state.v1.CommitOffset;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.OffsetCommand;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,16 +43,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.message.FetchRequestData;
-import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
-import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
-import org.apache.kafka.common.message.FetchResponseData;
-import org.apache.kafka.common.message.ListOffsetsRequestData;
-import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
-import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
-import org.apache.kafka.common.message.ListOffsetsResponseData;
-import org.apache.kafka.common.message.OffsetFetchRequestData;
-import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AutoClose;
@@ -461,43 +453,6 @@ class GroupPositionsTest {
       assertThat(member.commit(9, "python", 2)).isEqualTo(Errors.NONE);
       assertThat(latest(monitor, "python")).isEqualTo(2);
     }
-  }
-
-  private static long committed(RawClient reader, String name, boolean stable) throws IOException {
-    return fetchOffset(reader, name, stable)
-        .topics()
-        .getFirst()
-        .partitions()
-        .getFirst()
-        .committedOffset();
-  }
-
-  private static OffsetFetchResponseData fetchOffset(RawClient reader, String name, boolean stable)
-      throws IOException {
-    var request = new OffsetFetchRequestData().setGroupId(name).setRequireStable(stable);
-    request
-        .topics()
-        .add(
-            new OffsetFetchRequestData.OffsetFetchRequestTopic()
-                .setName(name)
-                .setPartitionIndexes(List.of(0)));
-    return reader.call(7, request, OffsetFetchResponseData.class);
-  }
-
-  private static Errors fetch(RawClient reader, String topic, long offset) throws IOException {
-    var part = new FetchPartition().setFetchOffset(offset).setPartitionMaxBytes(1_000);
-    var request = new FetchRequestData().setMaxBytes(1_000);
-    request.topics().add(new FetchTopic().setTopic(topic).setPartitions(List.of(part)));
-    var topics = reader.call(11, request, FetchResponseData.class).responses();
-    return Errors.forCode(topics.getFirst().partitions().getFirst().errorCode());
-  }
-
-  private static long latest(RawClient reader, String topic) throws IOException {
-    var parts = List.of(new ListOffsetsPartition().setTimestamp(-1));
-    var request = new ListOffsetsRequestData().setReplicaId(-1);
-    request.topics().add(new ListOffsetsTopic().setName(topic).setPartitions(parts));
-    var topics = reader.call(2, request, ListOffsetsResponseData.class).topics();
-    return topics.getFirst().partitions().getFirst().offset();
   }
 
   @Test

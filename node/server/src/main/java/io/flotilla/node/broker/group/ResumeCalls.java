@@ -1,5 +1,6 @@
 package io.flotilla.node.broker.group;
 
+import com.google.common.hash.Hashing;
 import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
@@ -23,6 +24,11 @@ import java.util.concurrent.CompletableFuture;
  */
 public record ResumeCalls(Router router) {
   private static final long AFTER_ANSWER_MS = Duration.ofMinutes(1).toMillis();
+
+  /** Identifies a consumer on all its connections. */
+  public static long reader(long owner, String clientId) {
+    return Hashing.sha256().hashUnencodedChars(owner + " " + clientId).asLong();
+  }
 
   /** Call it after the leader was confirmed for the request. */
   public CompletableFuture<OffsetSnapshot> ask(

@@ -2,9 +2,6 @@ package io.flotilla.node.core.offsets;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.common.hash.Hashing;
-import com.google.common.primitives.Bytes;
-import com.google.common.primitives.Longs;
 import io.flotilla.node.core.log.ApplyContext;
 import io.flotilla.node.core.log.KeyPrefix;
 import io.flotilla.node.core.log.RowKind;
@@ -13,6 +10,7 @@ import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.ResumePoint;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -34,15 +32,11 @@ public final class ResumePoints {
 
   private ResumePoints() {}
 
-  /** Identifies a consumer on all its connections. */
-  public static long reader(long owner, String clientId) {
-    return Hashing.sha256().hashUnencodedChars(owner + " " + clientId).asLong();
-  }
-
   /** A reader's points, by group. */
   public static Map<String, ResumePoint> of(View view, KeyPrefix prefix, long reader) {
     byte[] from = KIND.key(prefix, key(reader, ""));
-    byte[] to = Bytes.concat(from, new byte[] {-1}); // UTF-8 has no such byte.
+    byte[] to = Arrays.copyOf(from, from.length + 1);
+    to[from.length] = -1; // UTF-8 has no such byte.
     Map<String, ResumePoint> points = new LinkedHashMap<>();
     view.forEach(
         KIND.table(),
@@ -88,6 +82,7 @@ public final class ResumePoints {
   }
 
   private static byte[] key(long reader, String group) {
-    return Bytes.concat(Longs.toByteArray(reader), group.getBytes(UTF_8));
+    byte[] name = group.getBytes(UTF_8);
+    return ByteBuffer.allocate(Long.BYTES + name.length).putLong(reader).put(name).array();
   }
 }

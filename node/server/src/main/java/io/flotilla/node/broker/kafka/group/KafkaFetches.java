@@ -3,13 +3,13 @@ package io.flotilla.node.broker.kafka.group;
 import com.google.common.collect.Lists;
 import io.flotilla.node.broker.group.OffsetRouting;
 import io.flotilla.node.broker.group.OffsetRouting.OffsetUpdate;
+import io.flotilla.node.broker.group.ResumeCalls;
 import io.flotilla.node.broker.kafka.group.KafkaGroupApi.Offset;
 import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
-import io.flotilla.node.core.offsets.ResumePoints;
 import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.KafkaRefusal;
@@ -146,7 +146,7 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets) {
     if (ids.isEmpty() || router.image().featureLevel() < FeatureLevel.SAFE_DEFAULTS) {
       return CompletableFuture.completedFuture(null);
     }
-    long reader = ResumePoints.reader(context.caller().owner(), asker.clientId());
+    long reader = ResumeCalls.reader(context.caller().owner(), asker.clientId());
     List<OffsetUpdate> points = new ArrayList<>();
     for (int i = 0; i < known.getGenerationsCount(); i++) {
       long endMs = starts.resumeMs(ids.get(i));

@@ -1,6 +1,7 @@
 package io.flotilla.node.broker.kafka.read;
 
 import io.flotilla.batch.BatchLimits;
+import io.flotilla.node.broker.group.ResumeCalls;
 import io.flotilla.node.broker.kafka.read.RecordReadApi.Fetched;
 import io.flotilla.node.broker.kafka.read.RecordReadApi.Request;
 import io.flotilla.node.broker.read.ReadChecks;
@@ -14,7 +15,6 @@ import io.flotilla.node.broker.stream.QuotaMeter;
 import io.flotilla.node.broker.stream.SerialExecutor;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
-import io.flotilla.node.core.offsets.ResumePoints;
 import io.flotilla.node.metrics.TrafficMeters.Rack;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Isolation;
@@ -178,7 +178,7 @@ final class RecordFetch {
   }
 
   private long reader() {
-    return ResumePoints.reader(context.caller().owner(), request.clientId());
+    return ResumeCalls.reader(context.caller().owner(), request.clientId());
   }
 
   private void requireSameLog(RecordReadApi.Wanted wanted, TopicInfo topic) {

@@ -11,7 +11,6 @@ import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.core.metadata.TopicInfo;
-import io.flotilla.node.core.offsets.ResumePoints;
 import io.flotilla.node.model.Isolation;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
@@ -48,7 +47,7 @@ final class RecordOffsets {
 
   CompletableFuture<List<Answer>> answer(
       List<Question> questions, String clientId, Resumed connection, Resets resets) {
-    long reader = ResumePoints.reader(context.caller().owner(), clientId);
+    long reader = ResumeCalls.reader(context.caller().owner(), clientId);
     return each(questions, (topic, asked) -> resume(topic, asked, reader, connection, resets));
   }
 

@@ -47,7 +47,6 @@ main() {
   # The image gets the classes of javac, which the tests run. The flotilla script would use another compiler.
   echo "building Flotilla with Maven ..." >&2
   mvn -q -B -Dmaven.test.skip -pl node -am package >&2
-  ./flotilla version >/dev/null
   echo "removing other platforms' native libraries from the jars ..." >&2
   stage "$STAGE"
   echo "building the image, and preparing fast starts in it (about a minute) ..." >&2

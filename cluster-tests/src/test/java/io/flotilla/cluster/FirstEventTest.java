@@ -49,6 +49,7 @@ class FirstEventTest {
   private static final Duration STEP_MAX = Duration.ofSeconds(60);
 
   private static final int COMMAND_CHARS_MAX = 80;
+  private static final String EXAMPLES = "client/examples/node";
   private static final Pattern TEMPORARY = Pattern.compile("data in (\\S+),");
 
   private final List<Typed> started = new ArrayList<>();
@@ -114,6 +115,9 @@ class FirstEventTest {
     Tools.assumeNpm();
     environment.put("XDG_CONFIG_HOME", folder.resolve("settings").toString());
     environment.put("FLOTILLA_BASE_PORT", "0"); // Any free ports.
+    environment.put("FLOTILLA_JAVA_OPTS", System.getProperty("flotilla.node.java-opts", ""));
+    environment.putAll(Map.of("npm_config_audit", "false", "npm_config_prefer_offline", "true"));
+    Typed stubs = type(EXAMPLES, quoted("coding/stubs.md", "npm "));
     try (Typed up = Typed.in(folder, environment, "FLOTILLA_LOG=DEBUG flotilla up --secure")) {
       String[] servers = up.awaitLine("ready: ", STEP_MAX).split(" ", -1)[1].split(",", -1);
       assertThat(servers).hasSize(3);
@@ -132,7 +136,7 @@ class FirstEventTest {
       run(".", quoted("start.md", "./flotilla verify"));
       String login = up.awaitLine("login: ", STEP_MAX).split(": |   ", -1)[1];
       assertThat(run(".", "./" + login)).as("a token for the console").contains("flt_");
-      runPrograms(server);
+      runPrograms(server, stubs);
       Await.until("the token is renewed", STEP_MAX, () -> !tokens.get().equals(first));
 
       Typed stranger = type("XDG_CONFIG_HOME=" + folder.resolve("stranger") + " " + publish);
@@ -151,25 +155,23 @@ class FirstEventTest {
     assertThat(folder.resolve("settings/flotilla/logins")).isEmptyDirectory();
   }
 
-  private void runPrograms(String server) throws IOException {
-    assertThat(run(".", quoted("coding/java.md", "java ") + " " + server))
+  private void runPrograms(String server, Typed stubs) throws IOException {
+    String shortRun = "JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' ";
+    assertThat(run(".", shortRun + quoted("coding/java.md", "java ") + " " + server))
         .contains("customer-7: two books")
         .containsOnlyOnce("using a saved login");
-    String examples = "client/examples/node";
-    environment.putAll(Map.of("npm_config_audit", "false", "npm_config_prefer_offline", "true"));
-    run(examples, quoted("coding/stubs.md", "npm "));
-    assertThat(run(examples, quoted("coding/stubs.md", "node ").replace("localhost:9095", server)))
+    assertThat(stubs.awaitEnd(STEP_MAX)).as(stubs::said).isZero();
+    assertThat(run(EXAMPLES, quoted("coding/stubs.md", "node ").replace("localhost:9095", server)))
         .contains("notifications-0@1");
-    assertThat(run(examples, "node subscribe.mjs " + server + " notifications 2"))
+    assertThat(run(EXAMPLES, "node subscribe.mjs " + server + " notifications 2"))
         .contains("hello");
   }
 
   /** Runs a command that must succeed in a folder of the repository; returns its output. */
   private String run(String folder, String command) {
-    try (Typed typed = Typed.in(NodeProcess.home().resolve(folder), environment, command)) {
-      assertThat(typed.awaitEnd(STEP_MAX)).as(typed::said).isZero();
-      return typed.said();
-    }
+    Typed typed = type(folder, command);
+    assertThat(typed.awaitEnd(STEP_MAX)).as(typed::said).isZero();
+    return typed.said();
   }
 
   /** The command in the text of a page that starts with this prefix. */
@@ -189,7 +191,11 @@ class FirstEventTest {
   }
 
   private Typed type(String command) {
-    Typed typed = Typed.in(NodeProcess.home(), environment, command);
+    return type("", command);
+  }
+
+  private Typed type(String folder, String command) {
+    Typed typed = Typed.in(NodeProcess.home().resolve(folder), environment, command);
     started.add(typed);
     return typed;
   }

@@ -195,6 +195,9 @@ final class Pods implements AutoCloseable {
             default -> RACK;
           };
     }
+    if (variable.getName().equals("FLOTILLA_JAVA_OPTS")) { // Tests are too short for C2.
+      value += " " + System.getProperty("flotilla.node.java-opts", "");
+    }
     return variable.getName() + "=" + value.replace("$(POD_NAME)", pod);
   }
 

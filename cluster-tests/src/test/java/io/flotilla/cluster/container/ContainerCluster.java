@@ -110,6 +110,8 @@ final class ContainerCluster
             .withEnv(
                 "FLOTILLA_NODE_ID=" + node,
                 "FLOTILLA_SECURITY_MODE=none",
+                // ComposeTest runs the image with its own flags.
+                "FLOTILLA_JAVA_OPTS=" + System.getProperty("flotilla.node.java-opts", ""),
                 "FLOTILLA_CLUSTER_NODES=" + all(n -> n + "@" + address(n) + ":9095:9097"))
             .exec()
             .getId();

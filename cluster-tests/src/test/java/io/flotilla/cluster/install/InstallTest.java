@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Executors;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -28,13 +29,20 @@ import org.junit.jupiter.api.io.TempDir;
 class InstallTest {
   private static final Path ROOT = NodeProcess.home();
 
+  /** It prepares fast starts while the servers do, and that must not consume standard input. */
+  private static final String FIRST_COMMAND =
+      """
+      tar -xzf flotilla-cli-*.tar.gz
+      echo unread input | { flotilla-cli-*/flotilla --version; cat; }
+      """;
+
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path folder;
 
   private String version = "";
 
   @Test
-  void threeSecuredNodesAndTheCommandLineRunFromTheArchives() throws IOException {
+  void threeSecuredNodesAndTheCommandLineRunFromTheArchives() throws Exception {
     Tools.assume("root and namespaces", "unshare --mount --net --pid --fork ip link");
     Tools.assume("systemd-analyze", "systemd-analyze --version");
     Tools.assume("a JDK outside /opt", "test \"${JAVA_HOME#/opt/}\" = \"$JAVA_HOME\"");
@@ -46,13 +54,19 @@ class InstallTest {
     try (Machine a = new Machine("a.example", folder);
         Machine b = new Machine("b.example", folder);
         Machine c = new Machine("c.example", folder);
-        Machine desk = new Machine("desk", folder)) {
+        Machine desk = new Machine("desk", folder);
+        var threads = Executors.newSingleThreadExecutor()) {
       a.connect(b, c, desk);
+      copy(release, "flotilla-cli-" + version + ".tar.gz", desk);
+      var firstCommand = threads.submit(() -> desk.runAsUser(FIRST_COMMAND));
+      // Training runs are too short for C2 JIT compilation to pay off.
+      String unpack = "export JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1\n" + step("Unpack");
       List<Machine> servers = List.of(a, b, c);
       for (Machine server : servers) {
         copy(release, "flotilla-" + version + ".tar.gz", server);
-        server.run(step("Unpack"));
+        server.run(unpack);
       }
+      assertThat(firstCommand.get()).endsWith("unread input");
       assertArchiveIsCompleteAndReadOnly(a);
 
       a.run(step("Create the cluster file"));
@@ -67,7 +81,6 @@ class InstallTest {
         assertThat(server.run("stat -c %U /proc/$(</run/flotilla.pid)")).isEqualTo("flotilla");
       }
 
-      copy(release, "flotilla-cli-" + version + ".tar.gz", desk);
       copy(a.home(), "ca.pem", desk);
       assertThat(a.run("stat -c %a shop.token")).isEqualTo("600");
       copy(a.home(), "shop.token", desk);

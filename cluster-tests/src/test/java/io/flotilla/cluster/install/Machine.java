@@ -17,7 +17,7 @@ import java.util.List;
  * system folders, so an installation leaves the host unchanged. Needs root. Not thread-safe.
  */
 final class Machine implements AutoCloseable {
-  private static final Duration COMMAND_MAX = Duration.ofMinutes(3);
+  private static final Duration COMMAND_MAX = Duration.ofMinutes(6);
   private static final Path BOOT =
       NodeProcess.home().resolve("cluster-tests/src/test/resources/install/boot");
   private static final List<String> NAMES = List.of("a.example", "b.example", "c.example", "desk");

@@ -27,7 +27,8 @@ class NoexecTest {
       cluster.nodes: 1@127.0.0.1:9095:9097
       security.cluster-file: $PWD/cluster.pem
       END
-      FLOTILLA_JAVA_OPTS=-Djava.io.tmpdir=$PWD/tmp "$0" node --config node.yaml &
+      export FLOTILLA_JAVA_OPTS="-Djava.io.tmpdir=$PWD/tmp -XX:TieredStopAtLevel=1"
+      "$0" node --config node.yaml &
       "$0" cluster health --wait --timeout 2m --server 127.0.0.1:9095 &
       wait -n
       """;

@@ -34,7 +34,9 @@ enum Language {
           + " && command -v zip && ls -d /usr/share/gocode/src/google.golang.org/grpc",
       """
       $PACKAGE $STUBS go
-      export GOPROXY=file://$STUBS/libraries GOSUMDB=off GOFLAGS=-modcacherw
+      export GOPROXY=file://$STUBS/libraries GOSUMDB=off
+      # Debug information and garbage collection take much of a build's time.
+      export GOFLAGS='-modcacherw -ldflags=-w' GOGC=400
       # With a fixed folder, Go reuses the libraries that an earlier run has compiled.
       export GOMODCACHE=$EXAMPLES/target/modules
       rm -rf $GOMODCACHE

@@ -40,12 +40,15 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.opentest4j.TestAbortedException;
 
 /**
  * Runs the examples in all languages, on generated stubs. The packages of {@code proto/package} are
@@ -60,6 +63,11 @@ class OtherLanguagesTest {
   private static final Map<Language, Project> projects = new EnumMap<>(Language.class);
 
   @TempDir static Path installed;
+
+  /** Before the nodes start, which take processor time even while they are idle. */
+  @RegisterExtension
+  @Order(1)
+  static final BeforeAllCallback installation = _ -> installAll();
 
   @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 
@@ -81,6 +89,16 @@ class OtherLanguagesTest {
 
   static Stream<Language> packaged() {
     return Stream.of(Language.values()).filter(Language::isPackaged);
+  }
+
+  private static void installAll() throws IOException {
+    for (Language language : languages().toList()) {
+      try {
+        project(language);
+      } catch (TestAbortedException _) {
+        // A tool is missing. Only the tests of this language are skipped.
+      }
+    }
   }
 
   private static Project project(Language language) throws IOException {

@@ -65,12 +65,16 @@ record Project(Language language, Path folder, Map<String, String> environment) 
                 Build.prepare().toString(),
                 // A node's ahead-of-time cache has the classes of gRPC and of the stubs.
                 "JAVA_FLAGS",
-                "-XX:TieredStopAtLevel=1 " + String.join(" ", Build.cacheFlags()),
+                System.getProperty("flotilla.node.java-opts", "")
+                    + " -XX:+UseSerialGC "
+                    + String.join(" ", Build.cacheFlags()),
                 "JAVA_HOME",
                 System.getProperty("java.home"),
                 // Unbuffered, Python drops the rest of a write that a signal interrupts.
                 "PYTHONUNBUFFERED",
                 "",
+                "PIP_DISABLE_PIP_VERSION_CHECK",
+                "1",
                 "npm_config_prefer_offline",
                 "true",
                 "npm_config_audit",
@@ -107,7 +111,7 @@ record Project(Language language, Path folder, Map<String, String> environment) 
       case JAVA -> {
         shell(
             "$JAVA_HOME/bin/keytool -importcert -noprompt -keystore ca.p12 -storepass changeit"
-                + (" -file " + ca));
+                + (" -J-XX:TieredStopAtLevel=1 -file " + ca));
         yield with(
             "JDK_JAVA_OPTIONS",
             "-Djavax.net.ssl.trustStore=ca.p12 -Djavax.net.ssl.trustStorePassword=changeit");

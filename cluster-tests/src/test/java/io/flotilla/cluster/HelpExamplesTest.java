@@ -4,18 +4,17 @@ import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.luben.zstd.Zstd;
-import io.flotilla.ca.ClusterFile;
-import io.flotilla.cli.Main;
-import io.flotilla.cli.output.Terminal;
+import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
+import io.flotilla.client.Event;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.Producer;
 import io.flotilla.cluster.HelpExample.Kind;
 import io.flotilla.cluster.harness.AbandonedTransaction;
 import io.flotilla.cluster.harness.Await;
-import io.flotilla.cluster.harness.SecuredNode;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.harness.Typed;
 import io.flotilla.node.config.FreePorts;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
@@ -25,40 +24,28 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Runs every example of every help text and checks its effect, on three nodes if it needs a
  * cluster. Only server, folder, ports, file and offset are replaced, and measurements are
- * shortened.
+ * shortened. {@link SecuredExamplesTest} and {@link FolderExamplesTest} run those of their kind.
  */
 @Tag("long")
 @Tag("alone") // The examples of "bench" saturate the processors.
-class HelpExamplesTest {
-  /** Run unchanged by another test. */
-  private static final Map<String, Class<?>> ELSEWHERE =
-      Map.of(
-          "flotilla demo",
-          DemoTest.class,
-          CertsSecretTest.EXAMPLE,
-          CertsSecretTest.class,
-          CertsSecretTest.EXAMPLE + " -o json",
-          CertsSecretTest.class);
-
+class HelpExamplesTest extends ExampleShell {
   /** These may fail, because they depend on this machine or on a group without members. */
   private static final Set<String> MAY_SAY_NO =
       Set.of(
@@ -74,7 +61,6 @@ class HelpExamplesTest {
   /** These have nothing to do in a healthy, new and balanced cluster. */
   private static final Set<String> IDLE = Set.of("recover", "balance", "upgrade");
 
-  private static final int NO = 1;
   private static final int WOULD_CHANGE = 3;
 
   /** Exit codes after SIGTERM: clean shutdown, interrupted, or the JVM's default. */
@@ -85,29 +71,28 @@ class HelpExamplesTest {
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3).withKafka();
 
-  @TempDir Path folder;
-  private final List<Typed> typed = new ArrayList<>();
-  private String servers = cluster.servers();
-
-  private record Run(int exitCode, String out, String err) {}
-
-  @AfterEach
-  void endWhatWasTyped() {
-    typed.forEach(Typed::close);
+  HelpExamplesTest() {
+    servers = cluster.servers();
   }
 
   @Test
   void everyExampleThatExitsByItselfWorks() throws IOException {
-    prepare(List.of("all"));
+    prepare("orders", "notifications");
     List<HelpExample> examples = examples(Kind.RESPONSES);
     assertThat(examples.stream().map(HelpExample::text)).containsAll(MAY_SAY_NO);
-    boolean changed = false;
+    Set<String> changed = new LinkedHashSet<>();
     for (HelpExample example : examples) {
       List<String> words = example.words();
-      if (changed || words.contains("create")) {
-        prepare(words);
+      if (example.text().startsWith("flotilla topic create")) {
+        flotilla("topic", "delete", "orders", "--yes"); // Fails if it does not exist.
+      } else if (!changed.isEmpty()) {
+        prepare(changed.toArray(String[]::new));
+        changed.clear();
       }
-      changed = words.stream().anyMatch(CHANGING::contains);
+      if (words.stream().anyMatch(CHANGING::contains) && !words.contains("--dry-run")) {
+        changed.add("orders");
+        words.stream().filter("notifications"::equals).forEach(changed::add);
+      }
       boolean removes = words.contains("remove-member");
       if (removes) { // A static member stays in its group when it ends.
         done("publish", "orders", "--value", "for the worker");
@@ -139,21 +124,28 @@ class HelpExamplesTest {
 
   @Test
   void watchExamplesPrintUntilTheyAreStopped() throws IOException {
-    prepare(List.of("all"));
+    prepare("orders", "notifications");
     List<HelpExample> examples = examples(Kind.GOES_ON);
-    for (HelpExample example : examples) {
-      Typed watching = type(placed(example).text());
+    // Two at a time, because a starting command uses one processor.
+    for (List<HelpExample> some : Lists.partition(examples, 2)) {
+      Map<HelpExample, Typed> watching = Maps.toMap(some, each -> type(placed(each).text()));
       // A subscriber that starts at the end shows only events published while it runs.
-      Await.until(
-          example.text() + " shows something",
-          SOON,
-          () -> {
-            flotilla("publish", "orders", "--key", "customer-7", "--value", "live");
-            assertThat(watching.isAlive()).as("%s: %s", example.text(), watching.said()).isTrue();
-            return !watching.said().isEmpty();
-          });
-      assertThat(watching.stop(SOON)).as(example.text()).isIn(STOPPED);
-      deleteWorkGroup(example.words());
+      try (FlotillaClient client = FlotillaClient.connect(servers);
+          Producer producer = client.producer()) {
+        watching.forEach((example, command) ->
+            Await.until(
+                example.text() + " shows something",
+                SOON,
+                () -> {
+                  producer.publish("orders", Event.of("customer-7", "live")).join();
+                  assertThat(command.isAlive()).as("%s: %s", example, command.said()).isTrue();
+                  return !command.said().isEmpty();
+                }));
+      }
+      for (Map.Entry<HelpExample, Typed> each : watching.entrySet()) {
+        assertThat(each.getValue().stop(SOON)).as(each.getKey().text()).isIn(STOPPED);
+        deleteWorkGroup(each.getKey().words());
+      }
     }
     System.out.println("examples that were watched: " + examples.size());
     assertThat(examples).hasSizeGreaterThan(5);
@@ -202,70 +194,6 @@ class HelpExamplesTest {
     assertThat(up.awaitEnd(SOON)).as("up, whose own nodes have all ended").isEqualTo(NO);
   }
 
-  /** Uses a separate node that requires a token from every client. */
-  @Test
-  void usersAreCreatedGetRulesAndLogIn() throws IOException {
-    List<HelpExample> examples = new ArrayList<>(examples(Kind.SECURED));
-    assertThat(examples).hasSizeGreaterThan(20);
-    // The cluster file is created before it is read. A logged-in user cannot create users.
-    List<String> order =
-        List.of("certs init", "certs", "security", "user", "acl", "node", "login", "logout");
-    examples.sort(Comparator.comparingInt(each -> order.indexOf(each.first(order))));
-    SecuredNode node = SecuredNode.start(Files.createDirectory(settings()), environment());
-    typed.add(node.process());
-    servers = node.server();
-    String ca = ClusterFile.read(node.clusterFile()).fingerprint();
-    Path etc = Files.createDirectory(folder.resolve("etc"));
-    Path password = Files.writeString(folder.resolve("password.txt"), "a long password");
-    String keys = "salt=%s,stored_key=%<s,server_key=%<s".formatted("A".repeat(43) + "=");
-    Path dump =
-        Files.writeString(
-            folder.resolve("metadata.txt"),
-            "Configs for user-principal 'moved' are SCRAM-SHA-256=" + keys + ",iterations=4096");
-    String token = "";
-    for (HelpExample example : examples) {
-      String first = example.words().get(0);
-      if (first.equals("certs")) {
-        if (example.words().contains("rotate")) { // Needs the cluster file of a running cluster.
-          for (Path place : List.of(folder, etc)) {
-            Files.copy(
-                node.clusterFile(),
-                place.resolve(ClusterFile.NAME),
-                StandardCopyOption.REPLACE_EXISTING);
-          }
-        }
-        Typed certs = type(example.with("/etc/flotilla", etc.toString()).text());
-        assertThat(certs.awaitEnd(SOON)).as(certs.said()).isZero();
-        continue;
-      }
-      if (!first.startsWith("log")) {
-        flotilla("user", "delete", "billing", "--yes"); // Fails if it does not exist.
-        if (!example.text().contains("user create billing")) {
-          Run created = flotilla("user", "create", "billing", "--publish", "orders*", "-o", "json");
-          token = JsonMapper.shared().readTree(created.out()).path("token").asString();
-        }
-      }
-      if (example.words().contains("import")) {
-        flotilla("user", "delete", "moved", "--yes"); // Fails if it does not exist.
-      }
-      HelpExample placed =
-          example
-              .with("localhost:9105", servers)
-              .with("password.txt", password.toString())
-              .with("metadata.txt", dump.toString())
-              .with("flt_...", token)
-              .with("sha256:...", ca)
-              .with("0123456789", token.isEmpty() ? "" : token.substring(4, 14));
-      Run run =
-          run(
-              placed.inputOr(first.equals("login") ? "yes\n" + token : "billing\n"),
-              placed.words());
-      assertThat(run.exitCode())
-          .as("%s: %s", example.text(), run.err())
-          .isIn(0, example.words().contains("check") ? NO : 0);
-    }
-  }
-
   @Test
   @Tag("campaign")
   void temporaryClustersLoseALeaderButNoEvents() throws IOException {
@@ -275,14 +203,6 @@ class HelpExamplesTest {
       Typed each = type(example.text());
       assertThat(each.awaitEnd(WITHIN)).as(each.said()).isZero();
     }
-  }
-
-  private List<HelpExample> examples(Kind kind) {
-    List<HelpExample> all = HelpExample.all();
-    assertThat(all.stream().map(HelpExample::text)).containsAll(ELSEWHERE.keySet());
-    return all.stream()
-        .filter(each -> each.kind() == kind && !ELSEWHERE.containsKey(each.text()))
-        .toList();
   }
 
   /** A work group outlives its topic, and would prevent "topic alter --partitions" on the next. */
@@ -302,52 +222,6 @@ class HelpExamplesTest {
     return example;
   }
 
-  private Typed type(String command) {
-    Typed started = Typed.in(folder, environment(), command);
-    typed.add(started);
-    return started;
-  }
-
-  private Run flotilla(String... words) {
-    return run("", List.of(words));
-  }
-
-  private void done(String... words) {
-    Run run = flotilla(words);
-    assertThat(run.exitCode()).as("%s: %s", List.of(words), run.err()).isZero();
-  }
-
-  private Run run(String input, List<String> words) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    ByteArrayOutputStream err = new ByteArrayOutputStream();
-    Terminal terminal =
-        new Terminal(
-            new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
-            out,
-            err,
-            "0", // Simulates a user who types a name.
-            environment());
-    int code = Main.run(words.toArray(String[]::new), terminal);
-    return new Run(
-        code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
-  }
-
-  private Path settings() {
-    return folder.resolve("c");
-  }
-
-  private Map<String, String> environment() {
-    return Map.of(
-        "FLOTILLA_SERVER",
-        servers,
-        "FLOTILLA_BASE_PORT",
-        "0", // Any free ports.
-        "FLOTILLA_JAVA_OPTS",
-        System.getProperty("flotilla.node.java-opts", ""),
-        "XDG_CONFIG_HOME",
-        settings().toString());
-  }
-
   private HelpExample placed(HelpExample example) {
     return example
         .with("localhost:9105", cluster.servers())
@@ -357,21 +231,18 @@ class HelpExamplesTest {
         .with("orders-2", "orders-0");
   }
 
-  /** What the examples assume. Recreated before each example, because some delete it. */
-  private void prepare(List<String> words) throws IOException {
+  /** What the examples assume. Recreated after each example that may delete it. */
+  private void prepare(String... topics) throws IOException {
     Files.write(
         folder.resolve("events.ndjson.zst"),
         Zstd.compress("{\"key\":\"1\",\"value\":\"a\"}\n".getBytes(StandardCharsets.UTF_8)));
     String value = "{\"amount\":101,\"currency\":\"EUR\",\"state\":\"refused\"}";
-    for (String topic : List.of("orders", "notifications")) {
+    for (String topic : topics) {
       flotilla("topic", "create", topic); // Fails if it already exists.
       done("publish", topic, "--key", "customer-7", "--header", "trace-id:1", "--value", value);
       done("publish", topic, "--partition", "0", "--value", value);
     }
     done("subscribe", "orders", "--group", "billing", "--from", "earliest", "--max", "1");
-    if (words.get(0).equals("topic") && words.get(1).equals("create")) {
-      done("topic", "delete", "orders", "--yes");
-    }
   }
 
   /** Sends SIGTERM to a node of the folder's cluster, so that it can be restarted. */

@@ -26,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
@@ -68,7 +69,7 @@ class CommandsTest {
   }
 
   private static List<Sent> publish(String topic, Random random) {
-    List<Sent> sent = new ArrayList<>();
+    List<CompletableFuture<Sent>> sent = new ArrayList<>();
     try (FlotillaClient client = FlotillaClient.connect(cluster.servers());
         Producer producer = client.producer()) {
       client.admin().createTopic(NewTopic.of(topic, PARTITIONS));
@@ -76,10 +77,13 @@ class CommandsTest {
         String key = "k" + random.nextInt(KEYS);
         int amount = random.nextInt(1_000);
         Event event = Event.of(key, "{\"amount\":" + amount + "}");
-        sent.add(new Sent(producer.publish(topic, event).join(), key, amount));
+        sent.add(producer.publish(topic, event).thenApply(at -> new Sent(at, key, amount)));
+        if (i % 30 < 2) { // Batches of one event, and of several.
+          sent.forEach(CompletableFuture::join);
+        }
       }
+      return sent.stream().map(CompletableFuture::join).toList();
     }
-    return sent;
   }
 
   @Test

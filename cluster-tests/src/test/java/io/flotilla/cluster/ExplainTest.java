@@ -1,6 +1,7 @@
 package io.flotilla.cluster;
 
 import static io.flotilla.junit.Timeouts.SOON;
+import static java.util.concurrent.CompletableFuture.supplyAsync;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
@@ -66,6 +67,9 @@ class ExplainTest {
         "node 2 at ",
         "node 3 at ",
         "start it on the same folder");
+    long began = System.nanoTime();
+    var publishing = supplyAsync(() -> flotilla("publish", "orders", "--value", "a"));
+    var took = publishing.thenApply(_ -> Duration.ofNanos(System.nanoTime() - began));
     JsonNode json =
         JsonMapper.shared()
             .readTree(flotilla("doctor", "--partition", "orders-0", "-o", "json").output());
@@ -85,13 +89,12 @@ class ExplainTest {
     assertThat(late.exitCode()).as(late.output()).isEqualTo(1);
     assertThat(late.output()).contains("waiting: not healthy: ");
 
-    long began = System.nanoTime();
-    Script.Result published = flotilla("publish", "orders", "--value", "a");
+    Script.Result published = publishing.join();
     assertThat(published.exitCode()).as(published.output()).isEqualTo(4);
     assertThat(published.output())
         .contains("waiting for an acknowledgement, 10.0 s at most (--timeout)")
         .contains("these nodes do not answer: 2, 3", "flotilla doctor");
-    assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofSeconds(30));
+    assertThat(took.join()).isLessThan(Duration.ofSeconds(30));
 
     cluster.start(2);
     cluster.start(3);

@@ -48,23 +48,18 @@ class KafkaAddressesTest {
       List<String> addresses = List.of(cluster.kafkaServers().split(",", -1));
       KafkaBrokers.awaitFound(addresses);
 
-      String first = " -s " + cluster.server(1);
-      assertThat(said("flotilla cluster describe" + first))
+      String first = "--server=" + cluster.server(1);
+      assertThat(cluster.flotilla("cluster", "describe", first).succeeded().output())
           .contains("KAFKA MAIN")
           .contains(addresses);
-      assertThat(said("flotilla doctor --only KafkaAddresses" + first))
+      assertThat(cluster.flotilla("doctor", "--only", "KafkaAddresses", first).succeeded().output())
           .contains("main: 3 of 3 reached");
     }
   }
 
   private Typed type(String command) {
-    return Typed.in(folder, Map.of("XDG_CONFIG_HOME", folder.toString()), command);
-  }
-
-  private String said(String command) {
-    try (Typed typed = type(command)) {
-      assertThat(typed.awaitEnd(SOON)).as(typed::said).isZero();
-      return typed.said();
-    }
+    String cheap = System.getProperty("flotilla.node.java-opts", "");
+    return Typed.in(
+        folder, Map.of("XDG_CONFIG_HOME", folder.toString(), "FLOTILLA_JAVA_OPTS", cheap), command);
   }
 }

@@ -22,6 +22,8 @@ class KafkaFirstEventTest {
   private final int kafkaPort = FreePorts.takeInARow(6);
   private final Map<String, String> environment =
       Map.of(
+          "FLOTILLA_JAVA_OPTS",
+          System.getProperty("flotilla.node.java-opts", ""),
           "FLOTILLA_BASE_PORT",
           "" + (kafkaPort + 3),
           "FLOTILLA_SERVER",

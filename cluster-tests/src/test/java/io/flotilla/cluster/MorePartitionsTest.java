@@ -52,11 +52,8 @@ class MorePartitionsTest {
         .join();
   }
 
-  private static Script.Result flotilla(String... words) {
-    List<String> line = new ArrayList<>(List.of("./flotilla"));
-    line.addAll(List.of(words));
-    line.addAll(List.of("--server", cluster.server(1)));
-    return Script.in(NodeProcess.home()).run(SOON, line.toArray(String[]::new));
+  private static Script.Result flotilla(String command) {
+    return cluster.flotilla((command + " --server " + cluster.server(1)).split(" ", -1));
   }
 
   /** Reads this many events and checks that none is a duplicate. */
@@ -108,10 +105,11 @@ class MorePartitionsTest {
       publish(producer, "old");
       ReadPositions saved = readOld(client);
 
-      assertThat(flotilla("topic", "alter", TOPIC, "--partitions", "6").output())
+      String alter = "topic alter " + TOPIC + " --partitions 6";
+      String[] script = ("./flotilla " + alter + " --server " + cluster.server(1)).split(" ", -1);
+      assertThat(Script.in(NodeProcess.home()).run(SOON, script).output())
           .contains("standard input is not a terminal", "--yes");
-      Script.Result altered =
-          flotilla("topic", "alter", TOPIC, "--partitions", "6", "--yes").succeeded();
+      Script.Result altered = flotilla(alter + " --yes").succeeded();
       assertThat(altered.output()).contains("partitions: 2 (topic) -> 6 (topic)");
 
       int rounds = 1;
@@ -138,7 +136,7 @@ class MorePartitionsTest {
           .extracting(SubscribeResponse::getEventsCount)
           .satisfies(
               counts -> assertThat(counts.stream().mapToInt(c -> c).sum()).isEqualTo(all - KEYS));
-      assertThat(flotilla("search", TOPIC, "--key", "key-7", "--from", "earliest").output())
+      assertThat(flotilla("search " + TOPIC + " --key key-7 --from earliest").output())
           .as("where the key was, and where it is")
           .contains("old", "new");
     }

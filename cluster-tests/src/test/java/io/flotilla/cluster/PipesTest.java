@@ -8,7 +8,6 @@ import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.harness.Typed;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
@@ -30,8 +29,6 @@ class PipesTest {
 
   @BeforeAll
   static void publish() {
-    // The script may have to build first. That must not count towards a command's time.
-    Script.in(NodeProcess.home()).run(Duration.ofMinutes(5), "./flotilla", "prepare");
     cluster.createTopic("numbers", 1);
     assertThat(shell("seq 1000 | ./flotilla publish numbers")).anyMatch(l -> l.contains("1,000"));
   }
@@ -45,8 +42,12 @@ class PipesTest {
     return result.lines();
   }
 
-  private static long committed(String group) throws Exception {
-    String response = String.join("", shell("./flotilla group describe " + group + " -o json"));
+  private static String describe(String kind, String name) {
+    return cluster.flotilla(kind, "describe", name, "-o", "json").succeeded().output();
+  }
+
+  private static long committed(String group) {
+    String response = describe("group", group);
     return JsonMapper.shared().readTree(response).at("/partitions/0/committed").asLong();
   }
 
@@ -129,9 +130,7 @@ class PipesTest {
     try (Typed publish =
         typed("flotilla publish cut --linger 1ms <(seq 5; exec sleep 60) --server ")) {
       Await.until(
-          "five events are there",
-          SOON,
-          () -> shell("./flotilla topic describe cut -o json").toString().contains("\"end\" : 5"));
+          "five events are there", SOON, () -> describe("topic", "cut").contains("\"end\" : 5"));
       assertThat(publish.stop(SOON)).isEqualTo(143);
       assertThat(publish.said())
           .contains("publishing to \"cut\" was interrupted: 5 events published")

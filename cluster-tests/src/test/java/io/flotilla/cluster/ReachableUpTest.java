@@ -25,6 +25,7 @@ class ReachableUpTest {
             "FLOTILLA_GRPC_HOST", "0.0.0.0",
             "FLOTILLA_HTTP_HOST", "0.0.0.0",
             "FLOTILLA_HTTP_CONSOLE_ACTIONS", "true",
+            "FLOTILLA_JAVA_OPTS", System.getProperty("flotilla.node.java-opts", ""),
             "XDG_CONFIG_HOME", folder.resolve("config").toString());
     String command = "bash -c 'umask 022; exec flotilla up --nodes 1 --base-port 0 --data d'";
     try (Typed up = Typed.in(folder, image, command)) {

@@ -24,6 +24,8 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,8 +42,11 @@ class SingleNodeTest {
   static final TestCluster cluster =
       TestCluster.of(1).with("http: {port: %d}".formatted(HTTP_PORT));
 
+  /** A single node leads at once, some groups even before its start is complete. */
   @Test
-  void singleNodeSurvivesItsKill() {
+  void eventsAndConsumerGroupsSurviveKillsAndNativeLibrariesDoNotAccumulate() throws IOException {
+    cluster.createTopic("grouped", 50);
+    readOneInAGroup();
     Topic topic = cluster.createTopic("orders", 3);
     assertThat(topic.getReplicationFactor()).isEqualTo(1);
     long seed = Seeds.next("SingleNodeTest");
@@ -49,23 +54,20 @@ class SingleNodeTest {
       workload.awaitAcknowledged(SOME, SOON);
 
       cluster.restart(1);
+      cluster.restart(1);
       cluster.awaitReady();
 
       workload.awaitAcknowledged(SOME, SOON);
       Verdict.sound(cluster, workload);
     }
-  }
-
-  /** A single node leads at once, some groups even before its start is complete. */
-  @Test
-  void consumerGroupsGoOnAfterARestart() {
-    cluster.createTopic("grouped", 50);
     readOneInAGroup();
 
-    cluster.restart(1);
-    cluster.awaitReady();
-
-    readOneInAGroup();
+    Path unpacked = cluster.node(1).data().resolve("native");
+    assertThat(Files.readAllLines(Path.of("/proc/" + cluster.node(1).pid() + "/maps")))
+        .filteredOn(mapped -> mapped.contains("librocksdb"))
+        .isNotEmpty()
+        .allMatch(mapped -> mapped.contains(unpacked.toString()));
+    assertThat(unpacked.toFile().list((in, name) -> name.startsWith("librocksdb"))).hasSize(1);
   }
 
   private static void readOneInAGroup() {
@@ -82,28 +84,34 @@ class SingleNodeTest {
   @Test
   void deletedTopicsAreNotMistakenForDamageAtStart() {
     Path groups = cluster.node(1).data().resolve("raft/groups");
-    for (String ending : List.of("stop", "kill")) {
+    Deque<Integer> groupsBefore = new ArrayDeque<>();
+    for (String topic : List.of("killed", "stopped")) {
       int before = Folders.list(groups).size();
+      groupsBefore.push(before);
       var created =
           cluster
               .wire(1)
               .admin()
-              .createTopic(Requests.createTopic("short", 2).setOwnRaftGroups(true).build());
+              .createTopic(Requests.createTopic(topic, 2).setOwnRaftGroups(true).build());
       assertThat(created.getReady()).isTrue();
       assertThat(Folders.list(groups)).hasSizeGreaterThan(before);
-      publish("short", 0);
-      publish("short", 1);
-      cluster.terminate(1); // It flushes.
-      cluster.start(1);
-      cluster.awaitReady();
+      publish(topic, 0);
+      publish(topic, 1);
+    }
+    cluster.terminate(1); // It flushes.
+    cluster.start(1);
+    cluster.awaitReady();
+
+    for (String topic : List.of("stopped", "killed")) {
       var unused =
           cluster
               .wire(1)
               .admin()
-              .deleteTopic(DeleteTopicRequest.newBuilder().setTopic("short").build());
+              .deleteTopic(DeleteTopicRequest.newBuilder().setTopic(topic).build());
+      int before = groupsBefore.pop();
       Await.until("the groups' logs are gone", SOON, () -> Folders.list(groups).size() == before);
 
-      if (ending.equals("stop")) {
+      if (topic.equals("stopped")) {
         cluster.terminate(1);
       } else {
         cluster.kill(1);
@@ -111,22 +119,8 @@ class SingleNodeTest {
 
       cluster.start(1);
       cluster.awaitReady();
-      assertThat(cluster.replicas()).noneMatch(replica -> replica.getTopic().equals("short"));
+      assertThat(cluster.replicas()).noneMatch(replica -> replica.getTopic().equals(topic));
     }
-  }
-
-  @Test
-  void nativeLibrariesOfKilledNodesDoNotAccumulate() throws IOException {
-    cluster.restart(1);
-    cluster.restart(1);
-    cluster.awaitReady();
-
-    Path unpacked = cluster.node(1).data().resolve("native");
-    assertThat(Files.readAllLines(Path.of("/proc/" + cluster.node(1).pid() + "/maps")))
-        .filteredOn(mapped -> mapped.contains("librocksdb"))
-        .isNotEmpty()
-        .allMatch(mapped -> mapped.contains(unpacked.toString()));
-    assertThat(unpacked.toFile().list((in, name) -> name.startsWith("librocksdb"))).hasSize(1);
   }
 
   private static void publish(String topic, int partition) {

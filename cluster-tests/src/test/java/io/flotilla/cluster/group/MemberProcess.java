@@ -1,6 +1,7 @@
 package io.flotilla.cluster.group;
 
 import io.flotilla.cluster.harness.Await;
+import io.flotilla.cluster.harness.Build;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.io.Writer;
@@ -67,7 +68,10 @@ final class MemberProcess implements AutoCloseable {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-Xmx64m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
-    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
+    // The nodes' cache has gRPC and the messages. It requires their jars first.
+    command.addAll(Build.cacheFlags());
+    command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining"));
+    command.addAll(List.of("-cp", Build.classPath() + ":" + System.getProperty("java.class.path")));
     command.add(MemberMain.class.getName());
     command.addAll(List.of("servers=" + servers, "name=" + name));
     command.addAll(List.of(options));

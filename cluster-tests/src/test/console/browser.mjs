@@ -14,6 +14,9 @@ const FLAGS = [
   '--disable-background-networking',
   '--disable-component-update',
   '--disable-sync',
+  // The address bar's popups cost a second for each window. This flag replaces Playwright's, so the rest is from there.
+  '--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,AimEnabled,DestroyProfileOnBrowserClose,HttpsUpgrades,LensOverlay,' +
+    'MediaRouter,NetworkTimeServiceQuerying,OptimizationHints,PaintHolding,PreconnectToSearch,AvoidUnnecessaryBeforeUnloadCheckSync',
 ];
 /** The timeout is long because the nodes and the browser share few processors. */
 export const PATIENCE = 30_000;
@@ -44,6 +47,29 @@ export async function open(browser, path, { node = 1, base = consoles[node - 1],
   return page;
 }
 
+const idle = [];
+
+/** Like `open`, but loads the page in a window of an earlier test, which is cheaper. The test must not change storage or the clock. */
+export async function visit(test, browser, path, { width = 1280, scheme = 'light', height = 900 } = {}) {
+  let page = idle.pop();
+  if (page) {
+    await page.mouse.move(0, 0);
+    await page.setViewportSize({ width, height });
+    await page.emulateMedia({ colorScheme: scheme });
+    // With another fragment, goto() would keep the document.
+    await page.evaluate((url) => {
+      history.replaceState(null, '', url);
+      history.scrollRestoration = 'manual';
+    }, `#/${path}`);
+    page.once('framenavigated', () => (page.faults = []));
+    await page.reload();
+    await page.waitForSelector('h1');
+  }
+  page ??= await open(browser, path, { width, scheme, height });
+  test.after(() => idle.push(page));
+  return page;
+}
+
 export async function picture(page, name) {
   await page.screenshot({ path: `${pictures}/${name}.png` });
 }
@@ -53,7 +79,7 @@ export async function sound(page, { scan = true } = {}) {
   const wide = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
   assert.ok(wide <= 0, `${page.url()} is ${wide} px wider than the window`);
   if (scan) {
-    await page.evaluate(axe);
+    if (!(await page.evaluate(() => 'axe' in globalThis))) await page.evaluate(axe);
     const { violations } = await page.evaluate(() => globalThis.axe.run({ resultTypes: ['violations'] }));
     const serious = violations.filter(({ impact }) => impact === 'serious' || impact === 'critical');
     const told = serious.map(({ id, nodes }) => `${id}: ${nodes.map((node) => node.html).slice(0, 3).join(' ')}`);

@@ -1,7 +1,7 @@
 // End-to-end tests of common operator tasks.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { api, launch, open, picture, sound } from './browser.mjs';
+import { api, launch, open, picture, sound, visit } from './browser.mjs';
 
 let browser;
 before(async () => (browser = await launch()));
@@ -9,8 +9,8 @@ after(() => browser.close());
 
 const publish = (topic, key, value) => api('actions/publish', { body: { topic, key, value } });
 
-test('a topic is created, an event published and seen live', async () => {
-  const page = await open(browser, 'topics');
+test('a topic is created, an event published and seen live', async (t) => {
+  const page = await visit(t, browser, 'topics');
   await page.getByRole('button', { name: 'Create topic' }).click();
   const dialog = page.getByRole('dialog');
   await dialog.locator('[name=name]').fill('fresh');
@@ -53,11 +53,10 @@ test('a topic is created, an event published and seen live', async () => {
   await form.waitFor({ state: 'detached' });
   await page.getByRole('button', { name: 'Next of this key' }).click();
   await page.getByRole('heading', { name: place.replace('@ 0', '@ 1') }).waitFor();
-  await page.context().close();
 });
 
-test('an event is found by its key, and by what it contains', async () => {
-  const page = await open(browser, 'topics/orders');
+test('an event is found by its key, and by what it contains', async (t) => {
+  const page = await visit(t, browser, 'topics/orders');
   await page.locator('[name=from]').selectOption('earliest');
   await page.locator('[name=key]').fill('customer-7');
   await page.getByRole('button', { name: 'Search' }).click();
@@ -71,11 +70,10 @@ test('an event is found by its key, and by what it contains', async () => {
   assert.match(page.url(), /key=customer-7/, 'the query is in the URL');
   await picture(page, 'flow-search');
   await sound(page);
-  await page.context().close();
 });
 
-test('a search shows its progress and can be continued', async () => {
-  const page = await open(browser, 'topics/orders?from=earliest&limit=20');
+test('a search shows its progress and can be continued', async (t) => {
+  const page = await visit(t, browser, 'topics/orders?from=earliest&limit=20');
   await page.getByText(/Scanned [\d,.]+ of 500 .*20 found.*stopped at the limit/).waitFor();
   await page.getByRole('button', { name: 'Continue' }).click();
   await page.getByText('40 found').waitFor();
@@ -86,15 +84,14 @@ test('a search shows its progress and can be continued', async () => {
   await page.locator('[name=limit]').selectOption('500');
   await page.getByRole('button', { name: 'Search' }).click();
   await page.getByText('500 found').waitFor();
-  await page.context().close();
 });
 
-test('values are text, whatever is in them, and large ones do not freeze the page', async () => {
+test('values are text, whatever is in them, and large ones do not freeze the page', async (t) => {
   const attack = '<img src=x onerror="document.title=\'taken\'"><script>document.title="taken"</script>';
   await api('actions/create-topic', { body: { name: 'strange', partitions: 1 } });
   await publish('strange', '<b>key</b>', attack);
   await publish('strange', 'big', JSON.stringify({ text: 'x'.repeat(1_000_000) }));
-  const page = await open(browser, 'topics/strange');
+  const page = await visit(t, browser, 'topics/strange');
   await page.locator('td.value', { hasText: '<img src=x' }).waitFor();
   await page.getByRole('button', { name: 'Open event 0@0' }).click();
   assert.equal(await page.locator('.drawer pre').innerText(), attack);
@@ -108,15 +105,14 @@ test('values are text, whatever is in them, and large ones do not freeze the pag
   assert.doesNotMatch(await page.title(), /taken/);
   assert.equal(await page.locator('.drawer img, td img').count(), 0);
   await sound(page, { scan: false });
-  await page.context().close();
 });
 
-test('keys are whole, protobuf has fields, and an event is repeated exactly', async () => {
+test('keys are whole, protobuf has fields, and an event is repeated exactly', async (t) => {
   const topic = 'exact';
   const headers = [['a', '1'], ['b ', ' 2'], ['a', '3']].map(([key, value]) => ({ key, value }));
   await api('actions/create-topic', { body: { name: topic, partitions: 1 } });
   await api('actions/publish', { body: { topic, key: '', value: '\ufeffline\r\n', headers } });
-  const page = await open(browser, 'topics/exact?event=0%400');
+  const page = await visit(t, browser, 'topics/exact?event=0%400');
   await page.getByText(/ 1 event · \d+ B per replica/).waitFor();
   await page.getByRole('button', { name: 'Repeat this event…' }).click();
   const form = page.getByRole('dialog', { name: 'Publish to exact' });
@@ -134,7 +130,6 @@ test('keys are whole, protobuf has fields, and an event is repeated exactly', as
   await page.getByRole('button', { name: 'Open event 0@2' }).click();
   assert.equal(await page.locator('.drawer pre').innerText(), '1: 7\n2: "paid"');
   await sound(page);
-  await page.context().close();
 });
 
 test('a date is its midnight in the zone of the browser', async () => {
@@ -149,8 +144,8 @@ test('a date is its midnight in the zone of the browser', async () => {
   await page.context().close();
 });
 
-test('a group is reset, after a preview', async () => {
-  const page = await open(browser, 'groups/billing');
+test('a group is reset, after a preview', async (t) => {
+  const page = await visit(t, browser, 'groups/billing');
   await page.getByText(/billing has no members; \d+ events wait/).waitFor();
   await page.getByRole('button', { name: 'Reset…' }).click();
   await page.getByText(/\d+ events? will be processed again/).waitFor();
@@ -160,19 +155,17 @@ test('a group is reset, after a preview', async () => {
   await sound(page);
   await page.getByRole('dialog').getByRole('button', { name: 'Reset' }).click();
   await page.getByText('billing has no members', { exact: true }).waitFor();
-  await page.context().close();
 });
 
-test('a group with members is not reset', async () => {
-  const page = await open(browser, 'groups/mailers');
+test('a group with members is not reset', async (t) => {
+  const page = await visit(t, browser, 'groups/mailers');
   await page.getByRole('button', { name: 'Reset…' }).click();
   await page.getByText(/GROUP_NOT_EMPTY/).waitFor();
   assert.ok(await page.getByRole('dialog').getByRole('button', { name: 'Reset' }).isDisabled());
-  await page.context().close();
 });
 
-test('a setting is changed and goes back to the default', async () => {
-  const page = await open(browser, 'topics/orders?tab=settings');
+test('a setting is changed and goes back to the default', async (t) => {
+  const page = await visit(t, browser, 'topics/orders?tab=settings');
   const dialog = page.getByRole('dialog');
   await page.getByRole('button', { name: 'Change retention.time' }).click();
   await dialog.getByLabel('New value').fill('3d');
@@ -181,11 +174,10 @@ test('a setting is changed and goes back to the default', async () => {
   await page.getByRole('button', { name: 'Change retention.time' }).click();
   await dialog.getByRole('button', { name: 'Back to the default' }).click();
   await page.getByRole('row', { name: /retention.time 7 d the cluster/ }).waitFor();
-  await page.context().close();
 });
 
-test('the leader of a partition is moved', async () => {
-  const page = await open(browser, 'topics/orders?tab=partitions');
+test('the leader of a partition is moved', async (t) => {
+  const page = await visit(t, browser, 'topics/orders?tab=partitions');
   const row = page.getByRole('row').nth(1);
   const dialog = page.getByRole('dialog');
   await row.getByRole('button', { name: 'Move leader of partition 0' }).click();
@@ -195,11 +187,10 @@ test('the leader of a partition is moved', async () => {
   await sound(page);
   await dialog.getByRole('button', { name: 'Move', exact: true }).click();
   await row.getByText(`${to} leads`).waitFor();
-  await page.context().close();
 });
 
-test('the console can be used with the keyboard alone', async () => {
-  const page = await open(browser, '');
+test('the console can be used with the keyboard alone', async (t) => {
+  const page = await visit(t, browser, '');
   await page.keyboard.press('/');
   await page.keyboard.type('orde');
   await page.locator('.jump li').first().waitFor();
@@ -211,11 +202,10 @@ test('the console can be used with the keyboard alone', async () => {
   await page.keyboard.press('Escape');
   await page.getByRole('dialog').waitFor({ state: 'detached' });
   await page.waitForURL((url) => !url.hash.includes('event='));
-  await page.context().close();
 });
 
-test('a topic is deleted once its name is typed', async () => {
-  const page = await open(browser, 'topics/fresh');
+test('a topic is deleted once its name is typed', async (t) => {
+  const page = await visit(t, browser, 'topics/fresh');
   await page.getByRole('button', { name: 'Delete' }).click();
   const dialog = page.getByRole('dialog');
   assert.ok(await dialog.getByRole('button', { name: 'Delete permanently' }).isDisabled());
@@ -224,5 +214,4 @@ test('a topic is deleted once its name is typed', async () => {
   await page.getByRole('heading', { name: 'Topics' }).waitFor();
   await page.goto(page.url().replace(/#.*/, '#/topics/fresh'));
   await page.getByText('there is no topic "fresh"').waitFor();
-  await page.context().close();
 });

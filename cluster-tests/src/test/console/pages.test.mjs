@@ -1,7 +1,7 @@
 // Tests every page in both themes at phone, desktop and wide sizes. Also tests the first load's size and a path prefix.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { consoles, launch, open, picture, sound } from './browser.mjs';
+import { after, before, suite, test } from 'node:test';
+import { consoles, launch, open, picture, sound, visit } from './browser.mjs';
 import { behindPrefix } from './prefix.mjs';
 
 /** After a minute the overview names the groups that are behind. */
@@ -45,20 +45,21 @@ let browser;
 before(async () => (browser = await launch()));
 after(() => browser.close());
 
-for (const scheme of ['light', 'dark']) {
-  for (const width of [360, 1280, 1920]) {
-    for (const [name, path] of Object.entries(PAGES)) {
-      if (!NIGHT && !byDay(name, scheme, width)) continue;
-      test(`${name}, ${scheme}, ${width} px`, async () => {
-        const page = await open(browser, path, { width, scheme, height: width === 360 ? 740 : 900 });
-        await page.waitForSelector(READY[name]);
-        await picture(page, `${name}-${scheme}-${width}`);
-        await sound(page);
-        await page.context().close();
-      });
+suite('every page', { concurrency: 2 }, () => {
+  for (const scheme of ['light', 'dark']) {
+    for (const width of [360, 1280, 1920]) {
+      for (const [name, path] of Object.entries(PAGES)) {
+        if (!NIGHT && !byDay(name, scheme, width)) continue;
+        test(`${name}, ${scheme}, ${width} px`, async (t) => {
+          const page = await visit(t, browser, path, { width, scheme, height: width === 360 ? 740 : 900 });
+          await page.waitForSelector(READY[name]);
+          await picture(page, `${name}-${scheme}-${width}`);
+          await sound(page);
+        });
+      }
     }
   }
-}
+});
 
 test('the first load is small', async () => {
   const page = await open(browser, '', {});
@@ -77,19 +78,17 @@ test('the first load is small', async () => {
   await page.context().close();
 });
 
-test('the overview leads to the doctor', async () => {
-  const page = await open(browser, '');
+test('the overview leads to the doctor', async (t) => {
+  const page = await visit(t, browser, '');
   await page.getByRole('link', { name: /All checks passed|what to do/ }).click();
   await page.getByRole('heading', { name: /Nothing is wrong|something needs attention/ }).waitFor();
   await page.getByText('all of them answer').waitFor();
-  await page.context().close();
 });
 
-test('the other consoles are one step away, on the same page', async () => {
-  const page = await open(browser, 'topics');
+test('the other consoles are one step away, on the same page', async (t) => {
+  const page = await visit(t, browser, 'topics');
   const link = page.locator('footer').getByRole('link', { name: 'node 2' });
   assert.equal(await link.getAttribute('href'), `${consoles[1]}/#/topics`);
-  await page.context().close();
 });
 
 test('behind a prefix everything works as without one', async () => {

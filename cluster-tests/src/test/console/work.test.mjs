@@ -2,14 +2,14 @@
 // A worker is stuck with dora's second job; her first is a dead letter.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { launch, open, picture, sound } from './browser.mjs';
+import { launch, picture, sound, visit } from './browser.mjs';
 
 let browser;
 before(async () => (browser = await launch()));
 after(() => browser.close());
 
-test('jobs are retried, skipped and taken from their worker, and the group is paused', async () => {
-  const page = await open(browser, 'groups/mailer');
+test('jobs are retried, skipped and taken from their worker, and the group is paused', async (t) => {
+  const page = await visit(t, browser, 'groups/mailer');
   const dialog = page.getByRole('dialog');
   const row = (key) => page.getByRole('row').filter({ hasText: key });
   await page.getByText('3 of them parked').waitFor();
@@ -49,11 +49,10 @@ test('jobs are retried, skipped and taken from their worker, and the group is pa
   }
   await page.getByRole('button', { name: 'Pause…' }).waitFor();
   await sound(page, { scan: false });
-  await page.context().close();
 });
 
-test('a scheduled event is listed, replaced and cancelled', async () => {
-  const page = await open(browser, 'topics/jobs?tab=scheduled');
+test('a scheduled event is listed, replaced and cancelled', async (t) => {
+  const page = await visit(t, browser, 'topics/jobs?tab=scheduled');
   const dialog = page.getByRole('dialog');
   const row = page.getByRole('row').filter({ hasText: 'reminder' });
   await row.getByRole('button', { name: 'Replace' }).click();
@@ -66,5 +65,4 @@ test('a scheduled event is listed, replaced and cancelled', async () => {
   await dialog.getByRole('button', { name: 'Never publish it' }).click();
   await page.getByText('No event is scheduled.').waitFor();
   await sound(page);
-  await page.context().close();
 });

@@ -45,6 +45,7 @@ import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -71,6 +72,7 @@ class ExpensiveCallersTest {
 
   private static final Duration SOON = Duration.ofMinutes(Night.ON ? 20 : 4);
   private static final Duration WINDOW = Duration.ofMillis(Night.ON ? 3_000 : 700);
+  private static final Duration PAUSE = Duration.ofMillis(20);
   private static final int ROUNDS = Night.ON ? 9 : 5;
   private static final String EVICTED = "flotilla_connections_evicted_total";
   private static final String PUBLISH = "flotilla.v1.ProducerService/Publish";
@@ -116,17 +118,28 @@ class ExpensiveCallersTest {
   }
 
   @Test
-  void aStrangerWithForgedTokensLeavesAPublisherHalfOfItsRate() {
+  void forgedTokensAndUsersWithoutRightsLeaveAPublisherHalfOfItsRate() {
     // The signature is well-formed, so the node must check it.
     String one = cluster.adminToken("one", Instant.now());
     String other = cluster.adminToken("other", Instant.now());
-    floodEveryMethod(
-        one.substring(0, one.lastIndexOf('.')) + other.substring(other.lastIndexOf('.')), 900);
-  }
+    String forged =
+        one.substring(0, one.lastIndexOf('.')) + other.substring(other.lastIndexOf('.'));
+    String mallory = user("mallory", List.of());
+    String trudy = user("trudy", List.of());
+    List<ExpensiveInput> all = shuffled();
+    int half = all.size() / 2;
 
-  @Test
-  void aUserWithoutRightsLeavesAPublisherHalfOfItsRate() {
-    floodEveryMethod(user("mallory", List.of()), 60);
+    // The node rations each caller's CPU time, so callers that send side by side finish sooner.
+    try (Flood first = new Flood(node.channel(mallory), all.subList(0, half), 30);
+        Flood second = new Flood(node.channel(trudy), all.subList(half, all.size()), 30);
+        Flood stranger = new Flood(node.channel(forged), all, 900)) {
+      List.of(first, second, stranger).forEach(ExpensiveCallersTest::assertAllAnswered);
+      ManagedChannel newLogin = node.channel(publisherToken).build();
+      publish(newLogin);
+      newLogin.shutdownNow();
+    }
+    assertHalfOfTheRateIsLeft("a user without rights", mallory, 60);
+    assertHalfOfTheRateIsLeft("forged tokens", forged, 900);
   }
 
   @Test
@@ -249,35 +262,36 @@ class ExpensiveCallersTest {
     return request.build().toByteArray();
   }
 
-  /** Sends each input at least once. Then compares short periods with and without the flood. */
-  private void floodEveryMethod(String token, int calls) {
+  private List<ExpensiveInput> shuffled() {
     List<ExpensiveInput> order = new ArrayList<>(inputs);
     Collections.shuffle(order, random);
-    try (Flood flood = new Flood(node.channel(token), order, calls)) {
-      publishUntil(() -> flood.results().size() == order.size());
-      flood
-          .results()
-          .forEach((input, status) ->
-              assertThat(status.getCode())
-                  .as("%s: %s", input, status)
-                  .isNotIn(Status.Code.INTERNAL, Status.Code.UNKNOWN, Status.Code.UNIMPLEMENTED));
-      ManagedChannel newLogin = node.channel(publisherToken).build();
-      publish(newLogin);
-      newLogin.shutdownNow();
-    }
+    return order;
+  }
+
+  private static void assertAllAnswered(Flood flood) {
+    publishUntil(flood::allAnswered);
+    flood
+        .results()
+        .forEach((input, status) ->
+            assertThat(status.getCode())
+                .as("%s: %s", input, status)
+                .isNotIn(Status.Code.INTERNAL, Status.Code.UNKNOWN, Status.Code.UNIMPLEMENTED));
+  }
+
+  /** Compares short periods with and without a flood. */
+  private void assertHalfOfTheRateIsLeft(String caller, String token, int calls) {
     List<Double> ratios = new ArrayList<>();
     // Other work on the machine distorts single rounds. More rounds settle a low median.
     while (ratios.size() < ROUNDS || (ratios.size() < 3 * ROUNDS && median(ratios) <= 0.5)) {
       double alone = publishesPerSecond();
-      Collections.shuffle(order, random);
-      try (Flood flood = new Flood(node.channel(token), order, calls)) {
+      try (Flood flood = new Flood(node.channel(token), shuffled(), calls)) {
         publishUntil(() -> !flood.results().isEmpty());
         var unused = publishesPerSecond(); // The caller uses the CPU time that it has saved.
         ratios.add(publishesPerSecond() / alone);
       }
     }
-    System.out.println("ExpensiveCallersTest: " + order.size() + " inputs, rates " + ratios);
-    assertThat(median(ratios)).as("the median part of its rate").isGreaterThan(0.5);
+    System.out.println(caller + ": " + inputs.size() + " inputs, rates " + ratios);
+    assertThat(median(ratios)).as("the median rate beside %s", caller).isGreaterThan(0.5);
   }
 
   private static double median(List<Double> values) {
@@ -332,18 +346,21 @@ class ExpensiveCallersTest {
 
   private static double publishesPerSecond() {
     long begin = System.nanoTime();
-    int count = publishUntil(() -> System.nanoTime() - begin > WINDOW.toNanos());
+    int count = 0;
+    for (; System.nanoTime() - begin <= WINDOW.toNanos(); count++) {
+      publish(publisher);
+    }
     return count * 1e9 / (double) (System.nanoTime() - begin);
   }
 
-  private static int publishUntil(BooleanSupplier done) {
+  /** Publishes at a modest rate, since none is measured. */
+  private static void publishUntil(BooleanSupplier done) {
     long begin = System.nanoTime();
-    int count = 0;
-    for (; !done.getAsBoolean(); count++) {
+    while (!done.getAsBoolean()) {
       assertThat(Duration.ofNanos(System.nanoTime() - begin)).isLessThan(SOON);
       publish(publisher);
+      LockSupport.parkNanos(PAUSE.toNanos());
     }
-    return count;
   }
 
   private static void publish(ManagedChannel channel) {

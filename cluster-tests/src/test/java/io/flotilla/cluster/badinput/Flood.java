@@ -42,6 +42,10 @@ final class Flood implements AutoCloseable {
     return results;
   }
 
+  boolean allAnswered() {
+    return results.size() == inputs.size();
+  }
+
   private void sendNext() {
     send(inputs.get(sent.getAndIncrement() % inputs.size()));
   }

@@ -7,13 +7,20 @@ import io.flotilla.cluster.harness.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Tests alerts that take hours to fire. Prometheus' own tool evaluates them on synthetic series.
  */
 class AlertRulesTest {
+  private static final Pattern METRIC = Pattern.compile("flotilla_\\w+");
+
   @TempDir Path folder;
 
   /**
@@ -183,10 +190,20 @@ class AlertRulesTest {
             + one.formatted("0+60x4 0+60x4", "0x9", ""));
   }
 
+  /** The other rules would run for each simulated minute, without any series to read. */
+  private static List<JsonNode> rulesWithInput(String tests) throws IOException {
+    return Shipped.rules().stream()
+        .filter(rule ->
+            METRIC.matcher(rule.toString()).results().anyMatch(m -> tests.contains(m.group())))
+        .toList();
+  }
+
   private void evaluate(String tests) throws IOException {
     Tools.assume("Prometheus", "promtool --version");
     Path test = folder.resolve("test.yaml");
-    Path rules = Shipped.FOLDER.resolve("alerts.yaml").toAbsolutePath();
+    Path rules = folder.resolve("rules.yaml");
+    var group = Map.of("name", "flotilla", "rules", rulesWithInput(tests));
+    JsonMapper.shared().writeValue(rules, Map.of("groups", List.of(group)));
     Files.writeString(
         test, "rule_files: ['" + rules + "']\nevaluation_interval: 1m\ntests:\n" + tests);
     Script.in(folder).run(SOON, "promtool", "test", "rules", test.toString()).succeeded();

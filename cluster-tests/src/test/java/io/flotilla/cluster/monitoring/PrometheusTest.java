@@ -47,6 +47,7 @@ class PrometheusTest {
   /** The rule waits for a minute. */
   private static final Duration PAGED_WITHIN = Duration.ofMinutes(3);
 
+  private static final HttpClient HTTP = HttpClient.newHttpClient();
   private static final JsonMapper JSON = JsonMapper.shared();
 
   /** Panels that are empty in a healthy cluster. */
@@ -104,8 +105,7 @@ class PrometheusTest {
 
   private static JsonNode get(String path) throws IOException, InterruptedException {
     String body =
-        HttpClient.newHttpClient()
-            .send(HttpRequest.newBuilder(URI.create(url + path)).build(), BodyHandlers.ofString())
+        HTTP.send(HttpRequest.newBuilder(URI.create(url + path)).build(), BodyHandlers.ofString())
             .body();
     JsonNode response = JSON.readTree(body);
     assertThat(response.path("status").asString()).as("%s: %s", path, body).isEqualTo("success");
@@ -163,7 +163,13 @@ class PrometheusTest {
           return empty();
         });
     Await.untilNone(
-        "no alert is on its way, after nodes were read one by one", SOON, PrometheusTest::alarms);
+        "no alert is on its way, after nodes were read one by one",
+        SOON,
+        () -> {
+          // In an idle cluster, one slow write at the start would be the p99 for minutes.
+          IntStream.range(0, 10).forEach(i -> UsedCluster.publish(cluster, "orders", 1));
+          return alarms();
+        });
 
     cluster.kill(3);
     awaitUp(NODES - 1);

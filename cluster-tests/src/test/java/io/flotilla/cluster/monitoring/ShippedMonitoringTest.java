@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -35,12 +36,16 @@ class ShippedMonitoringTest {
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3).withHttp();
 
+  @BeforeAll
+  static void use() {
+    UsedCluster.use(cluster, "shipped");
+  }
+
   @Test
   void everyQueriedMetricAndLabelExists() throws IOException {
     List<PromExpression> expressions =
         Shipped.expressions().stream().map(PromExpression::of).toList();
     assertThat(expressions).hasSizeGreaterThan(40);
-    UsedCluster.use(cluster, "shipped");
 
     Await.untilNone(
         "everything that dashboard and rules ask for is told",
@@ -54,7 +59,6 @@ class ShippedMonitoringTest {
 
   @Test
   void theReferenceListsExactlyTheExportedMetrics() throws IOException {
-    UsedCluster.use(cluster, "referred");
     Set<String> named = new HashSet<>();
     Matcher names =
         Pattern.compile("\\| `(flotilla_\\w+)` \\| (\\w+)")

@@ -9,6 +9,7 @@ import io.flotilla.cluster.harness.SlowDisk;
 import io.flotilla.cluster.harness.TestBucket;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.node.core.Seeds;
+import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -75,8 +76,11 @@ class EachFaultTest {
 
   @Test
   void noFaultLosesDuplicatesOrReordersEvents() {
+    Path reports = NodeProcess.home().resolve("cluster-tests/target/campaign");
     Campaign campaign =
-        new Campaign(cluster, NodeProcess.home().resolve("cluster-tests/target/campaign"), bucket);
+        cluster.hasKafka()
+            ? new Campaign(cluster, reports, bucket)
+            : Campaign.paced(cluster, reports, bucket);
 
     Set<Scenario> scenarios = EnumSet.complementOf(EnumSet.copyOf(IN_TURN));
     if (!Night.ON) {

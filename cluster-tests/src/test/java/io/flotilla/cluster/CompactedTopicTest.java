@@ -2,6 +2,7 @@ package io.flotilla.cluster;
 
 import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.client.Cleanup;
@@ -62,8 +63,11 @@ class CompactedTopicTest {
     cluster.start(leader);
     cluster.awaitReady();
 
-    Await.until("one event a file is left", SOON, () -> read("files").size() == FileChanges.KEYS);
-    List<ReceivedEvent> left = read("files");
+    List<ReceivedEvent> left =
+        await("one event a file is left")
+            .atMost(SOON)
+            .pollInterval(Duration.ofSeconds(1)) // Each read slows the compaction.
+            .until(() -> read("files"), events -> events.size() == FileChanges.KEYS);
     Map<String, String> found = new HashMap<>();
     left.forEach(e -> found.put(e.keyText(), e.valueText()));
     assertThat(found).isEqualTo(last);
@@ -181,8 +185,9 @@ class CompactedTopicTest {
     }
   }
 
+  /** Stops at one event more than any test expects. */
   private static List<ReceivedEvent> read(String topic) {
-    SubscribeOptions options = Readers.wholeTopic(topic).build();
+    SubscribeOptions options = Readers.wholeTopic(topic).maxEvents(FileChanges.KEYS + 1).build();
     List<ReceivedEvent> events = new ArrayList<>();
     try (FlotillaClient client = FlotillaClient.connect(cluster.servers());
         Subscriber subscriber = client.subscribe(options)) {

@@ -267,7 +267,8 @@ class DegradedNodeTest {
   private Workload start() {
     cluster.start().createTopic(TOPIC, 3);
     cluster.createTopic(QUIET, 1);
-    Workload workload = Workload.start(cluster.servers(), TOPIC, 1, Seeds.next("DegradedNodeTest"));
+    long seed = Seeds.next("DegradedNodeTest");
+    Workload workload = Workload.startLight(cluster.servers(), TOPIC, seed);
     flotilla(1, "subscribe", TOPIC, "--group", "billing", "--max", "1");
     Await.until(
         "leaders stay",
@@ -384,10 +385,8 @@ class DegradedNodeTest {
   }
 
   private String flotilla(int node, String... words) {
-    String[] command =
-        Stream.concat(Stream.of("./flotilla", "--server", cluster.server(node)), Stream.of(words))
-            .toArray(String[]::new);
-    return Script.in(NodeProcess.home()).run(SOON, command).succeeded().output();
+    var command = Stream.concat(Stream.of("--server", cluster.server(node)), Stream.of(words));
+    return cluster.flotilla(command.toArray(String[]::new)).succeeded().output();
   }
 
   private void finish(Workload workload) {

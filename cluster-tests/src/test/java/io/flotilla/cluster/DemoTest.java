@@ -25,9 +25,10 @@ class DemoTest {
   @Test
   void demoLosesNothingWhenItKillsALeader() {
     Build.prepare();
+    String java = "FLOTILLA_JAVA_OPTS=" + System.getProperty("flotilla.node.java-opts", "");
 
     Script.Result demo =
-        Script.in(NodeProcess.home()).run(DEMO_MAX, "./flotilla", "demo").succeeded();
+        Script.in(NodeProcess.home()).run(DEMO_MAX, "env", java, "./flotilla", "demo").succeeded();
 
     Matcher last = LAST_LINE.matcher(demo.lastLine());
     assertThat(last.matches()).as(demo.output()).isTrue();

@@ -35,7 +35,7 @@ class KafkaLeaderLossTest {
   void killedLeaderLosesNothingAndKafkaClientsGoOn() {
     cluster.createTopic(ORDERS.topic(), ORDERS.partitions());
     long seed = Seeds.next("KafkaLeaderLossTest");
-    try (Workload grpc = Workload.start(cluster.servers(), ORDERS.topic(), 1, seed);
+    try (Workload grpc = Workload.startLight(cluster.servers(), ORDERS.topic(), seed);
         KafkaWorkload kafka = KafkaWorkload.start(cluster, ORDERS, false, seed, grpc.history())) {
       kafka.awaitCommits();
       int killed = moveFirstPartitionToTheMetadataLeader();

@@ -27,7 +27,7 @@ class ScrubTest {
   void corruptionOnOneNodeIsRepairedFromTheOthersWhilePublishingContinues() throws Exception {
     cluster.createTopic("ledger", 1);
     long seed = Seeds.next("ScrubTest");
-    try (Workload workload = Workload.start(cluster.servers(), "ledger", 2, seed)) {
+    try (Workload workload = Workload.startLight(cluster.servers(), "ledger", seed)) {
       workload.awaitAcknowledged(SOME, SOON);
       int node = cluster.awaitLeader("ledger", 0);
       cluster.terminate(node);

@@ -25,7 +25,7 @@ class VerifyTest {
   void verifyFindsOneFlippedBitOnOneNode() throws IOException {
     cluster.createTopic("ledger", 1);
     long seed = Seeds.next("VerifyTest");
-    try (Workload workload = Workload.start(cluster.servers(), "ledger", 2, seed)) {
+    try (Workload workload = Workload.startLight(cluster.servers(), "ledger", seed)) {
       workload.awaitAcknowledged(SOME, SOON);
       Verdict.sound(cluster, workload);
     }

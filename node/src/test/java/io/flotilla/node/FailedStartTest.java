@@ -14,6 +14,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -21,14 +22,20 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the output of a node that fails to start or waits to start. It runs in its own process. */
 @Tag("long")
 class FailedStartTest {
 
   private static final int SECONDS_MAX = 60;
+
+  /** A class path with folders cannot have an AOT cache. Other tests verify the same classes. */
+  private static final List<String> FAST_START =
+      List.of(
+          "-XX:TieredStopAtLevel=1",
+          "-XX:+UseSerialGC",
+          "-XX:+UnlockDiagnosticVMOptions",
+          "-XX:-BytecodeVerificationRemote");
 
   @TempDir Path folder;
 
@@ -140,20 +147,20 @@ class FailedStartTest {
    * As on a machine that has just started, or in a new container. Use case: the host's own name
    * does not resolve yet, or resolves to 127.0.1.1.
    */
-  @ParameterizedTest
-  @ValueSource(strings = {"grpc", "raft"})
-  void aNodeWaitsUntilItsListenHostResolves(String port) throws Exception {
+  @Test
+  void aNodeWaitsUntilEachListenHostResolves() throws Exception {
     Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.1 localhost\n");
     Process node =
         start(
-            "1@127.0.0.1:%d:%d".formatted(FreePorts.take(), FreePorts.take()),
-            port + ": {host: node-1.test}",
+            freeAddress(),
+            "grpc: {host: grpc.test}\nraft: {host: raft.test}",
             "-Djdk.net.hosts.file=" + hosts,
             "-Dsun.net.inetaddr.negative.ttl=0");
     try {
-      awaitLog(node, "waiting until the listen address node-1.test can be resolved");
-
-      Files.writeString(hosts, "127.0.0.1 localhost node-1.test\n");
+      for (String host : List.of("grpc.test", "raft.test")) {
+        awaitLog(node, "waiting until the listen address " + host + " can be resolved");
+        Files.writeString(hosts, "127.0.0.1 " + host + "\n", StandardOpenOption.APPEND);
+      }
       awaitLog(node, "node serves");
     } finally {
       node.destroyForcibly().waitFor();
@@ -181,7 +188,7 @@ class FailedStartTest {
             .formatted(folder.resolve("data"), self, settings));
     ProcessBuilder node =
         new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    node.command().add("-XX:TieredStopAtLevel=1");
+    node.command().addAll(FAST_START);
     node.command().addAll(List.of(options));
     node.command()
         .addAll(
@@ -193,6 +200,7 @@ class FailedStartTest {
                 config.toString()));
     node.environment().put("FLOTILLA_LOG", "INFO");
     node.environment().put("FLOTILLA_SECURITY_MODE", "none");
+    node.environment().put("FLOTILLA_DISK_RESERVE_BYTES", "1MiB");
     return node.redirectErrorStream(true)
         .redirectOutput(folder.resolve("log.txt").toFile())
         .start();

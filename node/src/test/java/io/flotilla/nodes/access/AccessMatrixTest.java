@@ -5,6 +5,7 @@ import static io.flotilla.nodes.access.MatrixServices.FOR_NODES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.collect.ImmutableMap;
 import io.flotilla.ca.ClusterFile;
 import io.flotilla.client.AccessRule;
 import io.flotilla.client.FlotillaClient;
@@ -37,7 +38,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AutoClose;
@@ -71,6 +75,7 @@ class AccessMatrixTest {
   /** The time within which a change reaches open streams. */
   private static final int PROMISED_SECONDS = 5;
 
+  private static final AtomicInteger USERS = new AtomicInteger();
   private static final Map<String, MethodDescriptor<?, ?>> METHODS = new HashMap<>();
 
   static {
@@ -85,7 +90,6 @@ class AccessMatrixTest {
   private static FlotillaClient admin;
   private static MatrixTargets targets;
   private static List<MatrixRow> rows;
-  private static int users;
 
   @BeforeAll
   static void start() throws Exception {
@@ -125,15 +129,19 @@ class AccessMatrixTest {
 
   /** Checks that every node refuses the call, with and without forwarding. */
   private static void assertRefused(MatrixRow row, String header, Status.Code code, Object who) {
+    Map<String, MatrixCall> calls = new HashMap<>();
     for (int node : NODES) {
       for (String route : List.of("any", "direct")) {
-        try (MatrixCall call = open(node, route, row, header)) {
-          assertThat(call.outcome.join())
-              .as("%s at node %d, route %s, with %s", row.name(), node, route, who)
-              .isEqualTo(code);
-        }
+        calls.put("node " + node + ", route " + route, open(node, route, row, header));
       }
     }
+    calls.forEach((where, call) -> {
+      try (call) {
+        assertThat(call.outcome.join())
+            .as("%s at %s, with %s", row.name(), where, who)
+            .isEqualTo(code);
+      }
+    });
   }
 
   /** A node that has refreshed its users within the last second asks the caller to retry. */
@@ -142,8 +150,18 @@ class AccessMatrixTest {
   }
 
   private static String bearer(List<AccessRule> rules) {
-    users++;
-    return "Bearer " + admin.access().createUser("user-" + users, List.of(), rules);
+    return bearer("user-" + USERS.incrementAndGet(), rules);
+  }
+
+  private static String bearer(String user, List<AccessRule> rules) {
+    return "Bearer " + admin.access().createUser(user, List.of(), rules);
+  }
+
+  /** Creates several users at a time, so that they share the Raft log's round trips. */
+  private static <T> Map<T, String> bearers(Stream<T> keys, Function<T, String> create) {
+    return keys.distinct()
+        .gather(Gatherers.mapConcurrent(8, key -> Map.entry(key, create.apply(key))))
+        .collect(ImmutableMap.toImmutableMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
   private static Stream<MatrixRow> rowsOfNodes() {
@@ -242,11 +260,9 @@ class AccessMatrixTest {
   @Test
   @Order(Integer.MAX_VALUE) // Runs last, because it changes the targets.
   void eachMethodNeedsWhatTheTableSaysAndNoMore() {
-    Map<List<AccessRule>, String> callers = new HashMap<>();
-    for (MatrixRow row : rows) {
-      callers.computeIfAbsent(row.needs(), AccessMatrixTest::bearer);
-      row.notEnough().forEach(rules -> callers.computeIfAbsent(rules, AccessMatrixTest::bearer));
-    }
+    Stream<List<AccessRule>> tooFew = rows.stream().flatMap(row -> row.notEnough().stream());
+    Map<List<AccessRule>, String> callers =
+        bearers(Stream.concat(rows.stream().map(MatrixRow::needs), tooFew), rules -> bearer(rules));
     awaitAtAllNodes(bearer(List.of()), Status.Code.OK);
     String before = targets.state();
     for (MatrixRow row : rows) {
@@ -318,6 +334,7 @@ class AccessMatrixTest {
         }
       }
     }
+    bearers(all.stream(), one -> bearer(one.user(), one.row().needs())).forEach(Revocation::serve);
     String before = targets.ends();
     assertThat(all).flatMap(Revocation::streams).isNotEmpty().noneMatch(call -> call.end.isDone());
 
@@ -336,15 +353,14 @@ class AccessMatrixTest {
   }
 
   /** A user with an open stream on each node, and the change that must end these streams. */
-  private record Revocation(MatrixRow row, String how, Runnable change, List<MatrixCall> streams) {
+  private record Revocation(
+      MatrixRow row, String how, String user, Consumer<String> change, List<MatrixCall> streams) {
     static Revocation of(MatrixRow row, String how, Consumer<String> change) {
-      String header = bearer(row.needs());
-      String user = "user-" + users;
-      return new Revocation(
-          row,
-          how,
-          () -> change.accept(user),
-          NODES.stream().map(node -> served(node, row, header)).toList());
+      return new Revocation(row, how, "user-" + USERS.incrementAndGet(), change, new ArrayList<>());
+    }
+
+    void serve(String header) {
+      NODES.forEach(node -> streams.add(served(node, row, header)));
     }
 
     private static MatrixCall served(int node, MatrixRow row, String header) {
@@ -354,7 +370,7 @@ class AccessMatrixTest {
     }
 
     void carryOut() {
-      change.run();
+      change.accept(user);
       for (MatrixCall stream : streams) {
         var unused = stream.end.orTimeout(PROMISED_SECONDS, TimeUnit.SECONDS);
       }

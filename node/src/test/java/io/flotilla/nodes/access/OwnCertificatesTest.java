@@ -5,6 +5,7 @@ import static io.flotilla.junit.Waits.eventually;
 import static io.flotilla.junit.Waits.eventuallyAssert;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.flotilla.ca.NodeTls;
 import io.flotilla.certs.Authorities;
@@ -257,10 +258,13 @@ class OwnCertificatesTest {
             .issue(i % 5 == 0 ? "RSA" : "EC", Duration.ofDays(40L + i), "node", NODE, "localhost")
             .write(file);
         X509Certificate renewed = TlsKeys.of(file, file).chain().get(0);
-        eventually(() -> {
-          assertThat(hello(nodes.address(2).grpcPort(), peer)).isEqualTo(Status.Code.OK);
-          return renewed.equals(shownAt(nodes.address(1).grpcPort()));
-        });
+        await() // Each look costs two handshakes, and a node reads its files once a second.
+            .pollDelay(Duration.ZERO)
+            .pollInterval(Duration.ofMillis(400))
+            .until(() -> {
+              assertThat(hello(nodes.address(2).grpcPort(), peer)).isEqualTo(Status.Code.OK);
+              return renewed.equals(shownAt(nodes.address(1).grpcPort()));
+            });
         assertThat(shownAt(nodes.address(1).raftPort())).isEqualTo(renewed);
         load.awaitProgress();
       }

@@ -74,7 +74,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -218,7 +218,7 @@ final class BackedCluster implements AutoCloseable {
 
   /** Publishes events of 256 KiB that do not shrink. */
   void publishLarge(String topic, int count) {
-    Random random = new Random(count);
+    SplittableRandom random = new SplittableRandom(count);
     for (int i = 0; i < count; i++) {
       byte[] value = new byte[256 << 10];
       random.nextBytes(value);

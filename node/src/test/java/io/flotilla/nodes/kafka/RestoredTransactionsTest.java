@@ -56,6 +56,7 @@ class RestoredTransactionsTest {
   private static KafkaProducer<String, String> idler;
   private static CompletableFuture<?> teller;
   private static final AtomicBoolean WORKING = new AtomicBoolean(true);
+  private static final AtomicBoolean RESTING = new AtomicBoolean();
   private static final AtomicLong COMMITTED = new AtomicLong();
 
   @TempDir Path targetDir;
@@ -119,7 +120,7 @@ class RestoredTransactionsTest {
     source.client.admin().createTopic(NewTopic.of("accounts", ACCOUNTS));
     List.of("orders", "notes", "drafts")
         .forEach(name -> source.client.admin().createTopic(NewTopic.of(name, 1)));
-    source.backups().start(url, null, Duration.ofMillis(200));
+    source.backups().start(url, null, null);
     idler = source.begin("idler");
     idler.send(new ProducerRecord<>("notes", "never committed")).get();
     try (var plain = source.kafka.producer(source.kafka.root())) {
@@ -129,6 +130,13 @@ class RestoredTransactionsTest {
         CompletableFuture.runAsync(
             RestoredTransactionsTest::transfer, task -> new Thread(task).start());
     backUpMoreTransfers();
+    busy(false);
+  }
+
+  /** Transfers and frequent points use all processor time, so they run only while they matter. */
+  private static void busy(boolean busy) {
+    source.backups().start(url, null, Duration.ofMillis(busy ? 200 : 10_000));
+    RESTING.set(!busy);
   }
 
   /** Order N moves the amount N, and is then trimmed. Every third attempt is aborted. */
@@ -139,6 +147,9 @@ class RestoredTransactionsTest {
         var consumer = kafka.consumer(kafka.root(), "group.id", "tellers");
         Admin admin = kafka.admin(kafka.root())) {
       for (int attempt = 0; WORKING.get(); attempt++) {
+        if (attempt > 0) { // Not at the end: close() would wait 30 s for an empty transaction.
+          producer.beginTransaction();
+        }
         long amount = COMMITTED.get() + 1;
         plain.send(new ProducerRecord<>("orders", "order")).get();
         producer.send(new ProducerRecord<>("accounts", attempt % ACCOUNTS, "", "" + -amount)).get();
@@ -154,7 +165,9 @@ class RestoredTransactionsTest {
           COMMITTED.incrementAndGet();
           admin.deleteRecords(Map.of(ORDERS, RecordsToDelete.beforeOffset(amount))).all().get();
         }
-        producer.beginTransaction();
+        while (RESTING.get() && WORKING.get()) {
+          Thread.sleep(50);
+        }
       }
     } catch (InterruptedException | ExecutionException e) {
       throw new IllegalStateException(e);
@@ -182,6 +195,7 @@ class RestoredTransactionsTest {
   }
 
   private static void assertOneInstant(Site site, long transfersMin) throws Exception {
+    busy(false);
     try (var consumer = site.kafka.consumer(site.kafka.root(), "group.id", "tellers")) {
       long done = Objects.requireNonNull(consumer.committed(Set.of(ORDERS)).get(ORDERS)).offset();
       assertThat(done).isGreaterThanOrEqualTo(transfersMin);
@@ -209,6 +223,7 @@ class RestoredTransactionsTest {
   @Test
   void aRestoredClusterHasTheTransfersOfOneInstant() throws Exception {
     try (Site restored = Site.of(1, targetDir, Map.of())) {
+      busy(true);
       long saved = backUpMoreTransfers();
       restored.restore(false);
       assertOneInstant(restored, saved);
@@ -218,6 +233,7 @@ class RestoredTransactionsTest {
   @Test
   void aPromotedStandbyHasTheTransfersOfOneInstant() throws Exception {
     try (Site standby = Site.of(1, targetDir, Map.of())) {
+      busy(true);
       standby.restore(true);
       long saved = backUpMoreTransfers();
       standby.backups().promote(false, SOON);
@@ -229,6 +245,7 @@ class RestoredTransactionsTest {
   void aDeletionWaitsForAnOpenTransactionSoThatItCanBeUndone() throws Exception {
     try (var producer = source.begin("author")) {
       producer.send(new ProducerRecord<>("drafts", "late")).get();
+      busy(true);
       var deleted =
           CompletableFuture.runAsync(
               () -> source.client.admin().deleteTopic("drafts"), task -> new Thread(task).start());
@@ -237,6 +254,7 @@ class RestoredTransactionsTest {
       assertThat(deleted).isNotDone();
       producer.commitTransaction();
       deleted.join();
+      busy(false);
     }
     source
         .backups()

@@ -130,6 +130,7 @@ class DrainNodeTest {
     int dead = client.admin().describeTopic("orders").partitions().get(0).replicas().get(0);
     // No node is free to take a replica of this topic.
     client.admin().createTopic(NewTopic.of("audit", 1).withReplicationFactor(4));
+    aTopicThatNeedsAllNodesKeepsThem();
     cluster.kill(dead);
     retryUntil(() ->
         !client.admin().describeTopic("orders").partitions().get(0).replicas().contains(dead));
@@ -165,9 +166,7 @@ class DrainNodeTest {
         .contains("this cluster of 4 nodes allows 1 to 4");
   }
 
-  @Test
-  void aTopicThatNeedsAllNodesKeepsThem() {
-    client.admin().createTopic(NewTopic.of("audit", 1).withReplicationFactor(4));
+  private void aTopicThatNeedsAllNodesKeepsThem() {
     assertThat(cluster.flotilla(1, "node", "drain", "2", "--dry-run"))
         .contains("there are 3 nodes to hold replicas", "\"audit\" has 4", "TOO_FEW_NODES");
     assertThat(cluster.flotilla(2, "node", "drain", "9")).contains("the nodes are [1, 2, 3, 4]");

@@ -40,9 +40,18 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 class ClassPathTest {
+  /**
+   * From this build's cache, Java would take our classes despite another class path. Without any
+   * cache, it would load its own classes slowly. So this option selects the cache of the JDK.
+   */
+  static final String JDK_CACHE =
+      "-XX:AOTCache=" + Path.of(System.getProperty("java.home"), "lib/server/classes.jsa");
+
   /** Merging would take seconds longer with these native libraries of other platforms. */
   private static final Pattern FOREIGN =
       Pattern.compile(".*(\\.dll|musl|ppc64|s390x|riscv|linux32).*");
+
+  private static final String QUICK = "-XX:TieredStopAtLevel=1";
 
   @TempDir Path folder;
 
@@ -81,7 +90,7 @@ class ClassPathTest {
     String main = "io.flotilla.launcher.NodeMain";
 
     Script.Result node =
-        Script.in(folder).run(SOON, java, "-cp", classPath, main, "--config", "node.yaml");
+        Script.in(folder).run(SOON, java, QUICK, "-cp", classPath, main, "--config", "node.yaml");
 
     assertThat(node.output())
         .containsPattern("node cannot start: .* comes from .*ratis-server.jar and lacks")
@@ -111,6 +120,7 @@ class ClassPathTest {
             .run(
                 SOON,
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                QUICK,
                 "-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=file:" + token,
                 "--class-path=" + Build.classPath(),
                 "io.flotilla.cli.Main",
@@ -124,8 +134,7 @@ class ClassPathTest {
   }
 
   private static void publishAndRead(String classPath) {
-    // Java would take the classes from its cache, despite the other class path.
-    List<String> java = List.of("-XX:AOTMode=off", "-cp", classPath);
+    List<String> java = List.of(JDK_CACHE, "-cp", classPath);
     try (TestCluster cluster = TestCluster.of(1).withJava(java).start()) {
       cluster.createTopic("orders", 1);
       long seed = Seeds.next("ClassPathTest");

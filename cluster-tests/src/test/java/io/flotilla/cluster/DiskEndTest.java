@@ -8,6 +8,7 @@ import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.LoopDisk;
 import io.flotilla.cluster.harness.SyncFault;
 import io.flotilla.cluster.harness.TestCluster;
+import io.flotilla.cluster.workload.Restarts;
 import io.flotilla.cluster.workload.Verdict;
 import io.flotilla.cluster.workload.Workload;
 import io.flotilla.junit.FatalNodeErrors;
@@ -66,7 +67,7 @@ class DiskEndTest {
 
       disk.free();
       cluster.start(2);
-      cluster.awaitReady();
+      Restarts.awaitReady(cluster, 2, workload);
       Verdict.sound(cluster, workload);
     }
   }
@@ -98,7 +99,7 @@ class DiskEndTest {
       workload.awaitAcknowledged(SOME, SOON);
 
       cluster.start(victim);
-      cluster.awaitReady();
+      Restarts.awaitReady(cluster, victim, workload);
       Verdict.sound(cluster, workload);
     }
   }

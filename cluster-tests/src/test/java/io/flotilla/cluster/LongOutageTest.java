@@ -9,6 +9,7 @@ import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.Noise;
+import io.flotilla.cluster.workload.Restarts;
 import io.flotilla.node.budget.TokenBucket;
 import io.flotilla.node.core.Seeds;
 import io.flotilla.node.model.Time;
@@ -88,7 +89,9 @@ class LongOutageTest {
         .contains("on node 3 is", "events behind");
     cluster.restart(AWAY);
     Await.until("most is copied", SOON, () -> received() - before > 60 * MIB);
-    cluster.restart(cluster.awaitLeader("orders", 0));
+    int leader = cluster.awaitLeader("orders", 0);
+    cluster.restart(leader);
+    Restarts.awaitSettled(cluster, leader);
     assertEqual();
 
     assertThat(running.replicaBytes()).isPositive();

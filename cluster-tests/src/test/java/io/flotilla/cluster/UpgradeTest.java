@@ -21,6 +21,7 @@ import io.flotilla.cluster.monitoring.Scrape;
 import io.flotilla.cluster.sabotage.Saboteur;
 import io.flotilla.cluster.workload.KafkaClients;
 import io.flotilla.cluster.workload.ReplicaDump;
+import io.flotilla.cluster.workload.Restarts;
 import io.flotilla.cluster.workload.Verdict;
 import io.flotilla.cluster.workload.Workload;
 import io.flotilla.node.core.Seeds;
@@ -111,10 +112,11 @@ class UpgradeTest {
     cluster.start(node);
   }
 
-  private void restart(TestCluster cluster, int node, List<String> build) throws IOException {
+  private void restart(TestCluster cluster, Workload workload, int node, List<String> build)
+      throws IOException {
     cluster.node(node).terminate(STOP_MAX);
     start(cluster, node, build);
-    cluster.awaitReady();
+    Restarts.awaitReady(cluster, node, workload);
   }
 
   private static String releasedClassPath() {
@@ -122,18 +124,22 @@ class UpgradeTest {
   }
 
   private static List<String> released() {
-    // Java would take this build's classes from its cache, despite the other class path.
-    return List.of("-XX:AOTMode=off", UNLOCK, UNVERIFIED, "-cp", releasedClassPath());
+    return List.of(ClassPathTest.JDK_CACHE, UNLOCK, UNVERIFIED, "-cp", releasedClassPath());
   }
 
   /** Runs the command line of the last release, which uses that release's client. */
   private String runReleased(TestCluster cluster, String words) {
-    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    List<String> command = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1"));
-    command.addAll(List.of(UNLOCK, UNVERIFIED));
-    command.addAll(List.of("-cp", releasedClassPath(), Main.class.getName()));
+    List<String> command = new ArrayList<>(List.of(UNLOCK, UNVERIFIED, Main.class.getName()));
     command.addAll(List.of((words + " --server " + cluster.servers()).split(" ", -1)));
-    return Script.in(folder).run(SOON, command.toArray(String[]::new)).succeeded().output();
+    return runOnRelease(System.getProperty("java.home"), command).output();
+  }
+
+  private Script.Result runOnRelease(String javaHome, List<String> arguments) {
+    List<String> command = new ArrayList<>(List.of(Path.of(javaHome, "bin", "java").toString()));
+    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
+    command.addAll(List.of("-cp", releasedClassPath()));
+    command.addAll(arguments);
+    return Script.in(folder).run(SOON, command.toArray(String[]::new)).succeeded();
   }
 
   private static void awaitReleasedNodes(TestCluster cluster, int count) {
@@ -242,33 +248,22 @@ class UpgradeTest {
     }
   }
 
-  @Test
-  void aProgramOnTheLastReleasesClientAndJava17PublishesAndConsumes() {
-    assumeSet(RELEASED, "the client of the last release; see .ci/last-release");
-    assumeSet(JAVA_17, "the client on Java 17; set flotilla.java17 to the home of a JDK 17");
+  private void assertAProgramOnTheLastReleasesClientAndJava17Works(TestCluster cluster) {
+    if (RELEASED.isEmpty() || JAVA_17.isEmpty()) {
+      System.out.println("SKIPPED: the client on Java 17; see .ci/last-release, flotilla.java17");
+      return;
+    }
+    cluster.createTopic("letters", 1);
+    run(cluster, 0, "", "publish", "letters", "--key", "new", "--value", "alpha");
     Path program = NodeProcess.home().resolve("cluster-tests/src/test/java17/OldClient.java");
-    String java = Path.of(JAVA_17, "bin", "java").toString();
-    try (TestCluster cluster = TestCluster.of(3).start();
-        FlotillaClient client = FlotillaClient.connect(cluster.servers())) {
-      cluster.createTopic("letters", 1);
-      run(cluster, 0, "", "publish", "letters", "--key", "new", "--value", "alpha");
 
-      Script.Result result =
-          Script.in(folder)
-              .run(
-                  Duration.ofMinutes(2),
-                  java,
-                  "-cp",
-                  releasedClassPath(),
-                  program.toString(),
-                  cluster.servers())
-              .succeeded();
+    assertThat(runOnRelease(JAVA_17, List.of(program.toString(), cluster.servers())).lines())
+        .containsSubsequence("Java 17", "0 new=alpha", "1 old=beta", "2 old=gamma");
 
-      assertThat(result.lines())
-          .containsSubsequence("Java 17", "0 new=alpha", "1 old=beta", "2 old=gamma");
-      assertThat(ReplicaDump.read(cluster.wire(1), "letters", 0))
-          .map(one -> one.getEvent().getValue().toStringUtf8())
-          .containsExactly("alpha", "beta", "gamma");
+    assertThat(ReplicaDump.read(cluster.wire(1), "letters", 0))
+        .map(one -> one.getEvent().getValue().toStringUtf8())
+        .containsExactly("alpha", "beta", "gamma");
+    try (FlotillaClient client = FlotillaClient.connect(cluster.servers())) {
       assertThat(client.admin().committedOffsets("post", "letters").get(0).offset()).isEqualTo(3);
     }
   }
@@ -286,27 +281,29 @@ class UpgradeTest {
       awaitReleasedNodes(cluster, 3);
       run(cluster, 0, "", "backup", "start", url);
       run(cluster, 0, "", "publish", "letters", "--value", "alpha");
-      assertThat(runReleased(cluster, readNext)).contains("alpha");
+      var first = CompletableFuture.supplyAsync(() -> runReleased(cluster, readNext));
       run(cluster, 0, "alpha", readNext.replace("post", "archive").split(" ", -1));
+      assertThat(first.get()).contains("alpha");
 
       long seed = Seeds.next("UpgradeTest");
       try (Workload workload = Workload.startLight(cluster.servers(), "orders", seed)) {
         workload.awaitAcknowledged(SOME, SOON);
-        restart(cluster, 1, build(NEWER));
+        restart(cluster, workload, 1, build(NEWER));
         workload.awaitAcknowledged(SOME, SOON);
         // The way back, from a folder in which this build has written every file.
         cluster.node(1).terminate(STOP_MAX);
         cluster.wipe(1);
         cluster.start(1);
+        workload.easeDuring(() -> Restarts.awaitSettled(cluster, 1));
         cluster.awaitWhole();
         assertThat(cluster.node(1).data().resolve("identity.json")).content().contains("format");
         workload.awaitAcknowledged(SOME, SOON);
-        restart(cluster, 1, released);
+        restart(cluster, workload, 1, released);
         awaitReleasedNodes(cluster, 3);
         assertThat(cluster.node(1).data().resolve("damaged")).doesNotExist();
         workload.awaitAcknowledged(SOME, SOON);
         for (int node : List.of(3, 2, 1)) {
-          restart(cluster, node, build(NEWER));
+          restart(cluster, workload, node, build(NEWER));
           awaitReleasedNodes(cluster, node - 1);
           workload.awaitAcknowledged(SOME, SOON);
         }
@@ -320,12 +317,15 @@ class UpgradeTest {
         assertThat(orders.writes()).filteredOn(write -> write.outcome() != Outcome.OK).isEmpty();
 
         String beta = "beta".repeat(1_000); // The leader compresses it.
-        runReleased(cluster, "publish letters --compression none --value " + beta);
-        assertThat(runReleased(cluster, readNext)).contains("beta").doesNotContain("alpha");
+        String publish = "publish letters --compression none --value " + beta;
+        var second =
+            CompletableFuture.supplyAsync(() -> runReleased(cluster, publish))
+                .thenApply(_ -> runReleased(cluster, readNext));
+        assertReleasedClientGetsOnlyCommittedEvents(cluster);
+        assertThat(second.get()).contains("beta").doesNotContain("alpha");
         assertThat(writeAndReadWithKafka(cluster, "gamma")).containsExactly("alpha", beta, "gamma");
         run(cluster, 0, "all equal", "verify", "orders");
         run(cluster, 0, "all equal", "verify", "letters");
-        assertReleasedClientGetsOnlyCommittedEvents(cluster);
         backUpAndRestore(cluster, url, orders);
       }
     }
@@ -343,6 +343,7 @@ class UpgradeTest {
       cluster.killAll();
       install(released()); // Once, since a node that starts must not read it half written.
       cluster.ids().forEach(cluster::start);
+      cluster.ids().forEach(node -> Restarts.awaitSettled(cluster, node));
       cluster.awaitWhole();
       Await.until("all know the level", SOON, () -> features(cluster).supported() == OLDER);
       cluster.node(1).terminate(STOP_MAX);
@@ -372,19 +373,19 @@ class UpgradeTest {
       long seed = Seeds.next("UpgradeTest");
       try (Workload workload = Workload.startLight(cluster.servers(), "orders", seed)) {
         workload.awaitAcknowledged(SOME, SOON);
-        restart(cluster, 1, build(NEWER));
-        awaitMetrics(cluster, OLDER, OLDER);
+        restart(cluster, workload, 1, build(NEWER));
+        workload.easeDuring(() -> awaitMetrics(cluster, OLDER, OLDER));
         run(cluster, 1, "node 2 runs", "cluster", "upgrade");
         workload.awaitAcknowledged(SOME, SOON);
         for (int node : List.of(3, 2)) {
-          restart(cluster, node, build(NEWER));
+          restart(cluster, workload, node, build(NEWER));
           workload.awaitAcknowledged(SOME, SOON);
         }
         Await.until(
             "all nodes have told that they know more",
             SOON,
             () -> features(cluster).supported() == NEWER);
-        awaitMetrics(cluster, OLDER, NEWER);
+        workload.easeDuring(() -> awaitMetrics(cluster, OLDER, NEWER));
         String[] change = {"cluster", "settings", "--set", "topics.retention-time=30d"};
         run(cluster, 1, "FEATURE_LEVEL", change);
         run(cluster, 3, "Nothing changed.", "cluster", "upgrade", "--dry-run");
@@ -394,17 +395,18 @@ class UpgradeTest {
 
         cluster.node(1).terminate(STOP_MAX);
         start(cluster, 1, build(OLDER));
-        assertThat(cluster.node(1).awaitEnd(SOON)).isEqualTo(1);
+        workload.easeDuring(() -> assertThat(cluster.node(1).awaitEnd(SOON)).isEqualTo(1));
         assertThat(cluster.node(1).log())
             .content()
             .contains("start this node with a newer version");
         start(cluster, 1, build(NEWER));
-        cluster.awaitReady();
+        Restarts.awaitReady(cluster, 1, workload);
         workload.awaitAcknowledged(SOME, SOON);
         assertThat(Verdict.sound(cluster, workload).writes())
             .filteredOn(write -> write.outcome() != Outcome.OK)
             .isEmpty();
       }
+      assertAProgramOnTheLastReleasesClientAndJava17Works(cluster);
     }
   }
 }

@@ -47,6 +47,9 @@ public final class Workload implements AutoCloseable {
    */
   private static final int TICKS_AT_ONCE = Night.ON ? 1 : 10;
 
+  /** While the load is eased, each writer publishes only once in this time. */
+  private static final Duration EASED_PAUSE = Duration.ofMillis(Night.ON ? 0 : 1_000);
+
   private static final Duration FINISH_MAX = Duration.ofSeconds(60);
 
   private final String topic;
@@ -62,6 +65,7 @@ public final class Workload implements AutoCloseable {
   private final List<Future<?>> ticking = new ArrayList<>();
   private final LiveReader reader;
   private @Nullable Writer large;
+  private volatile boolean eased;
 
   private Workload(Supplier<FlotillaClient> connect, String topic, int writerCount, long seed) {
     System.out.printf("workload on %s: writers=%d seed=%d%n", topic, writerCount, seed);
@@ -111,6 +115,16 @@ public final class Workload implements AutoCloseable {
               () -> writer.tick(events), 0, tick.toMillis(), TimeUnit.MILLISECONDS));
     }
     return this;
+  }
+
+  /** Writes less during a wait, such as for a node to start, which the full load would prolong. */
+  public void easeDuring(Runnable wait) {
+    eased = true;
+    try {
+      wait.run();
+    } finally {
+      eased = false;
+    }
   }
 
   /** Waits until this many more events have been acknowledged: the cluster takes writes. */
@@ -213,6 +227,7 @@ public final class Workload implements AutoCloseable {
     private final int id;
     private final Producer producer;
     private int sequence;
+    private long lastTick = System.nanoTime();
 
     Writer(int id, Producer producer) {
       this.id = id;
@@ -220,6 +235,11 @@ public final class Workload implements AutoCloseable {
     }
 
     void tick(int events) {
+      long now = System.nanoTime();
+      if (eased && now - lastTick < EASED_PAUSE.toNanos()) {
+        return;
+      }
+      lastTick = now;
       for (int i = 0; i < events; i++) {
         var unused = publish("w" + id + "-k" + random.nextInt(KEYS_PER_WRITER), event -> event);
       }

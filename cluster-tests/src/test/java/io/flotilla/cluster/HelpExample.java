@@ -1,15 +1,8 @@
 package io.flotilla.cluster;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
-
 import com.google.common.base.Suppliers;
 import com.google.common.collect.Streams;
-import io.flotilla.cli.command.Action;
-import io.flotilla.cli.output.Terminal;
-import java.io.ByteArrayOutputStream;
-import java.io.InputStream;
-import java.lang.reflect.Method;
+import io.flotilla.cluster.harness.Deployment;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -17,8 +10,6 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import picocli.CommandLine;
-import picocli.CommandLine.ParseResult;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -57,41 +48,19 @@ record HelpExample(String text) {
           "bench subscribe", Map.of("--rounds", "1"));
 
   private static final Supplier<List<HelpExample>> ALL =
-      Suppliers.memoize(() -> below(parser(), "help").distinct().toList());
+      Suppliers.memoize(() -> below("help").distinct().toList());
 
   /** The examples of all commands, each once. */
   static List<HelpExample> all() {
     return ALL.get();
   }
 
-  /** "help" needs the parser of all commands. Building it for each would take half a minute. */
-  private static CommandLine parser() {
-    try {
-      Class<?> commands = Class.forName("io.flotilla.cli.FlotillaCommand");
-      Method parser = commands.getDeclaredMethod("parser", List.class, Terminal.class);
-      parser.setAccessible(true);
-      return (CommandLine) parser.invoke(null, List.of("help"), to(new ByteArrayOutputStream()));
-    } catch (ReflectiveOperationException e) {
-      throw new LinkageError("the command line's parser has moved", e);
-    }
-  }
-
   /** The examples of the command that this help command names, and of its subcommands. */
-  private static Stream<HelpExample> below(CommandLine parser, String help) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    Terminal terminal = to(out);
-    ParseResult parsed = parser.parseArgs((help + " -o json").split(" ", -1)).subcommand();
-    Action<?> action = (Action<?>) parsed.commandSpec().userObject();
-    assertThat(assertDoesNotThrow(() -> action.execute(terminal), help).number()).isZero();
-    terminal.flush();
-    JsonNode command = JsonMapper.shared().readTree(out.toByteArray());
+  private static Stream<HelpExample> below(String help) {
+    JsonNode command = JsonMapper.shared().readTree(Deployment.done("", help + " -o json"));
     return Stream.concat(
         texts(command.get("examples")).map(HelpExample::new),
-        texts(command.get("subcommands")).flatMap(name -> below(parser, help + " " + name)));
-  }
-
-  private static Terminal to(ByteArrayOutputStream out) {
-    return new Terminal(InputStream.nullInputStream(), out, out, "", Map.of("HOME", "/nowhere"));
+        texts(command.get("subcommands")).flatMap(name -> below(help + " " + name)));
   }
 
   private static Stream<String> texts(JsonNode array) {

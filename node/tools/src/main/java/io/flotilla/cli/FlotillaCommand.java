@@ -37,8 +37,8 @@ import picocli.CommandLine;
  */
 final class FlotillaCommand {
 
-  /** Commands that need the parsers of all commands. */
-  private static final List<String> ABOUT_ALL = List.of("help", "completion");
+  /** It needs the parsers of all commands. */
+  private static final String ABOUT_ALL = "completion";
 
   private FlotillaCommand() {}
 
@@ -56,7 +56,7 @@ final class FlotillaCommand {
 
   /** Builds the parser for these arguments. */
   static CommandLine parser(List<String> words, Terminal terminal) {
-    boolean all = !words.isEmpty() && ABOUT_ALL.contains(words.get(0));
+    boolean all = words.indexOf(ABOUT_ALL) == 0;
     CommandLine root = table().build(all ? CommandTable.EVERYTHING : words);
     root.getCommandSpec()
         .name("flotilla")

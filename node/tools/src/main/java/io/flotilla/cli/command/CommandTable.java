@@ -15,7 +15,7 @@ import picocli.CommandLine.Model.OptionSpec;
  */
 public final class CommandTable {
 
-  /** Arguments that make {@link #build} build all commands, for help and tests. */
+  /** Arguments that make {@link #build} build all commands, for completion and tests. */
   public static final List<String> EVERYTHING = List.of("*");
 
   private static final List<String> HELP = List.of("-h", "--help");
@@ -89,17 +89,17 @@ public final class CommandTable {
     CommandLine group = new CommandLine(spec);
     boolean all = words.equals(EVERYTHING);
     for (Entry entry : entries) {
-      boolean named = !words.isEmpty() && words.get(0).equals(entry.name());
-      group.addSubcommand(entry.name(), all || named ? full(entry, words, all) : stub(entry));
+      boolean named = words.contains(entry.name()); // Also as an argument of "help".
+      group.addSubcommand(entry.name(), all || named ? full(entry, words) : stub(entry));
     }
     return group;
   }
 
-  private static CommandLine full(Entry entry, List<String> words, boolean all) {
+  private static CommandLine full(Entry entry, List<String> words) {
     Object made = entry.maker().get();
     CommandLine command;
     if (made instanceof CommandTable group) {
-      command = group.build(all ? EVERYTHING : words.subList(1, words.size()));
+      command = group.build(words);
     } else {
       command = new CommandLine(made);
     }

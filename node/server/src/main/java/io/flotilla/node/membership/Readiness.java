@@ -38,6 +38,8 @@ public final class Readiness implements AutoCloseable {
   /** The timeout for a Raft group that does not respond. */
   private static final Duration RESPONSE_MAX = Duration.ofSeconds(10);
 
+  private static final Duration LOG_EVERY = Duration.ofSeconds(15);
+
   private static final String NO_METADATA = "starting: waiting for a metadata leader";
 
   /** The replicas that this node has and should have. Thread-safe; never blocks. */
@@ -68,6 +70,7 @@ public final class Readiness implements AutoCloseable {
   private final Set<Long> asked = new HashSet<>();
   private final Map<Long, Long> leaderlessSince = new HashMap<>();
   private boolean asksMetadata;
+  private String lastFailure = "none";
 
   /** The number of groups assigned here when the metadata caught up; negative until then. */
   private int all = -1;
@@ -91,6 +94,14 @@ public final class Readiness implements AutoCloseable {
   /** Starts the checks. Called once this node is registered in the metadata. */
   void start() {
     thread.repeat(Duration.ZERO, CHECK_INTERVAL, this::check);
+    thread.repeat(LOG_EVERY, LOG_EVERY, this::logObstacle);
+  }
+
+  private void logObstacle() {
+    if (!obstacle.isEmpty()) {
+      var some = missing.stream().limit(5).map(one -> one + " " + replicas.memberState(one));
+      LOG.info("{} raftGroups={} lastFailure={}", obstacle, some.toList(), lastFailure);
+    }
   }
 
   /** Why this node is not ready; empty once it has become ready. */
@@ -183,6 +194,8 @@ public final class Readiness implements AutoCloseable {
                   next.accept(fault == null);
                   if (fault == null) { // After a failure, the next check tries again.
                     check();
+                  } else {
+                    lastFailure = fault.toString();
                   }
                 },
                 thread);

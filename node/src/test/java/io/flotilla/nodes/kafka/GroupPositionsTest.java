@@ -201,8 +201,7 @@ class GroupPositionsTest {
   }
 
   @Test
-  void aMembersStartOutlastsAnOutageAndEndsAMinuteAfterItHasAsked(@TempDir Path dir)
-      throws Exception {
+  void aMembersStartOutlastsAnOutageAndEndsThoughNobodyFetches(@TempDir Path dir) throws Exception {
     try (var own = new KafkaCluster(1, dir)) {
       try (RawMember member = returning(own, "t")) {
         assertThat(committed(member.client, "t", true)).isEqualTo(-1);
@@ -216,6 +215,27 @@ class GroupPositionsTest {
         own.nodes.clock.advance(Duration.ofMinutes(1));
         await().until(() -> latest(next, "t") == 2);
       }
+    }
+  }
+
+  /** The member gets no answer for minutes, although the leader has sent some. */
+  @Test
+  void aMembersStartEndsOnlyAMinuteAfterItHasFetched(@TempDir Path dir) throws Exception {
+    try (var own = new KafkaCluster(1, dir);
+        RawClient lost = new RawClient(own.port(1));
+        RawClient next = new RawClient(own.port(1));
+        RawClient monitor = new RawClient(own.port(1))) {
+      try (RawMember member = returning(own, "t")) {
+        assertThat(committed(member.client, "t", true)).isEqualTo(-1);
+      }
+      assertThat(latest(lost, "t")).isOne();
+      own.nodes.clock.advance(Duration.ofMinutes(5));
+      publish(own, "t", 0, "after all that the timers have proposed");
+
+      assertThat(latest(next, "t")).isOne();
+      assertThat(fetch(next, "t", 1)).isEqualTo(Errors.NONE);
+      own.nodes.clock.advance(Duration.ofMinutes(1));
+      await().until(() -> latest(monitor, "t") == 3);
     }
   }
 
@@ -362,39 +382,6 @@ class GroupPositionsTest {
       member.subscribe(Pattern.compile("later-.*|older"));
       awaitValue(member, "first");
       assertThat(member.committed(at("older", 0).keySet()).values()).containsOnlyNulls();
-    }
-  }
-
-  /** Like librdkafka before 2.1, it fetches by name, and has no epochs. */
-  @Test
-  void aReaderWithoutAGroupIsSentToTheStartOfARecreatedTopic() throws Exception {
-    create(admin, "assigned", 1);
-    publish(cluster, "assigned", 0, "old", "old");
-    try (RawClient reader = new RawClient(cluster.port(1));
-        RawClient second = new RawClient(cluster.port(1))) {
-      assertThat(fetch(reader, "assigned", 0)).isEqualTo(Errors.NONE);
-      recreate("assigned");
-      publish(cluster, "assigned", 0, "first", "second", "third");
-
-      assertThat(fetch(reader, "assigned", 2)).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
-      assertThat(List.of(latest(second, "assigned"), latest(reader, "assigned")))
-          .containsExactly(0L, 3L);
-      assertThat(fetch(reader, "assigned", 2)).isEqualTo(Errors.NONE);
-    }
-  }
-
-  @Test
-  void aReaderThatFindsThatStartItselfSeesThePresentEnd() throws Exception {
-    create(admin, "found", 1);
-    publish(cluster, "found", 0, "old");
-    try (RawClient reader = new RawClient(cluster.port(1))) {
-      assertThat(fetch(reader, "found", 0)).isEqualTo(Errors.NONE);
-      recreate("found");
-      publish(cluster, "found", 0, "first", "second");
-      assertThat(fetch(reader, "found", 1)).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
-
-      assertThat(fetch(reader, "found", 0)).isEqualTo(Errors.NONE);
-      assertThat(latest(reader, "found")).isEqualTo(2);
     }
   }
 

@@ -138,7 +138,7 @@ public record LeaderOffsetCalls(Router router) {
   CompletableFuture<OffsetSnapshot> read(
       Partition partition, ReadOffsetsRequest request, RequestContext context) {
     if (request.getReader() != 0) {
-      return new ResumeCalls(router).here(partition, request.getReader(), context);
+      return new ResumeCalls(router).here(partition, request, context);
     }
     // "No offset" would make a consumer skip events. A standby shows its offsets to operators.
     FlotillaException restoring =

@@ -19,11 +19,14 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Asks a partition's leader for a reader's {@link ResumePoints}. Many clients may be that reader,
- * and an answer may be lost. So an answer does not end them, but begins their last minute. Time in
- * which nobody could get one does not count. Thread-safe; non-blocking.
+ * and an answer may be lost. So the points end a minute after a client has fetched with its answer.
+ * Thread-safe; non-blocking.
  */
 public record ResumeCalls(Router router) {
-  private static final long AFTER_ANSWER_MS = Duration.ofMinutes(1).toMillis();
+  /** How long a reader may stay without a position. Others with its id see an old end meanwhile. */
+  public static final Duration WAIT_MAX = Duration.ofHours(1);
+
+  private static final long LAST_MS = Duration.ofMinutes(1).toMillis();
 
   /** Identifies a consumer on all its connections. */
   public static long reader(long owner, String clientId) {
@@ -33,12 +36,37 @@ public record ResumeCalls(Router router) {
   /** Call it after the leader was confirmed for the request. */
   public CompletableFuture<OffsetSnapshot> ask(
       PartitionId id, long reader, RequestContext context) {
-    return new LeaderCall(router, context.direct())
-        .onLeader(id, led -> here(led, reader, context), node -> there(node, id, reader, context));
+    return call(id, ReadOffsetsRequest.newBuilder().setReader(reader), context);
   }
 
-  CompletableFuture<OffsetSnapshot> here(Partition led, long reader, RequestContext context) {
-    return context.compose(led.recentEnd(), end -> read(led, reader, end, context));
+  /** Reports a fetch by a connection that got an answer with this version. */
+  public CompletableFuture<?> used(
+      PartitionId id, long reader, long version, RequestContext context) {
+    return call(
+        id, ReadOffsetsRequest.newBuilder().setReader(reader).setUsedVersion(version), context);
+  }
+
+  private CompletableFuture<OffsetSnapshot> call(
+      PartitionId id, ReadOffsetsRequest.Builder about, RequestContext context) {
+    ReadOffsetsRequest request = about.addPartitionIds(id.toLong()).build();
+    return new LeaderCall(router, context.direct())
+        .onLeader(id, led -> here(led, request, context), node -> there(node, request, context));
+  }
+
+  CompletableFuture<OffsetSnapshot> here(
+      Partition led, ReadOffsetsRequest request, RequestContext context) {
+    if (request.getUsedVersion() != 0) {
+      endSoon(led, request.getReader(), request.getUsedVersion());
+      return CompletableFuture.completedFuture(OffsetSnapshot.getDefaultInstance());
+    }
+    return context.compose(led.recentEnd(), end -> read(led, request.getReader(), end, context));
+  }
+
+  private void endSoon(Partition led, long reader, long version) {
+    led.committedOffsets()
+        .endResumePoints(
+            EndResumePoints.newBuilder().setReader(reader).setVersion(version).build(),
+            task -> CallThreads.after(router.clock(), LAST_MS, Runnable::run, task));
   }
 
   private CompletableFuture<OffsetSnapshot> read(
@@ -53,10 +81,12 @@ public record ResumeCalls(Router router) {
         .lookups(led)
         .endAt(endMs, end)
         .thenApply(offset -> {
-          led.committedOffsets()
-              .endResumePoints(
-                  EndResumePoints.newBuilder().setReader(reader).setVersion(version).build(),
-                  task -> CallThreads.after(router.clock(), AFTER_ANSWER_MS, Runnable::run, task));
+          long overdueMs = router.clock().unixMs() - WAIT_MAX.toMillis();
+          points.stream()
+              .filter(point -> point.getSetUnixMs() <= overdueMs)
+              .mapToLong(ResumePoint::getVersion)
+              .max()
+              .ifPresent(overdue -> endSoon(led, reader, overdue));
           return OffsetSnapshot.newBuilder()
               .setResumeOffset(offset)
               .setResumeVersion(version)
@@ -65,10 +95,9 @@ public record ResumeCalls(Router router) {
   }
 
   private CompletableFuture<OffsetSnapshot> there(
-      int node, PartitionId id, long reader, RequestContext context) {
-    var request = ReadOffsetsRequest.newBuilder().setReader(reader).addPartitionIds(id.toLong());
+      int node, ReadOffsetsRequest request, RequestContext context) {
     var peer = context.toPeer(router.channels().peer(node, context.payer()));
-    return PeerCalls.future(peer.readOffsets(request.build()))
+    return PeerCalls.future(peer.readOffsets(request))
         .thenApply(response -> {
           OffsetSnapshot points = response.getCommittedOffsets(0);
           if (points.hasFailure()) {

@@ -152,6 +152,7 @@ record KafkaFetches(Router router, KafkaCalls calls, OffsetRouting offsets) {
       long endMs = starts.resumeMs(ids.get(i));
       if (endMs != 0 && known.getGenerations(i) != 0) {
         var point = ResumePoint.newBuilder().setReader(reader).setEndUnixMs(endMs);
+        point.setSetUnixMs(router.clock().unixMs());
         points.add(
             new OffsetUpdate(
                 ids.get(i), OffsetParts.command(group, known, i).setResume(point).build(), null));

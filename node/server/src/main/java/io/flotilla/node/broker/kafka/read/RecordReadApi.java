@@ -122,7 +122,7 @@ public final class RecordReadApi {
   /** An offset, and the timestamp of an event that was found by time. Both may be -1. */
   public record Answer(long offset, long timestampMs, @Nullable FlotillaException failure) {}
 
-  private final Resets resets = new Resets();
+  private final Resets resets;
   private final Router router;
   private final BatchLimits limits;
   private final Time time;
@@ -133,6 +133,7 @@ public final class RecordReadApi {
    */
   public RecordReadApi(Router router, BrokerSettings settings, Time time) {
     this.time = time;
+    this.resets = new Resets(router.clock());
     this.router = router;
     this.limits = settings.limits();
   }

@@ -1,8 +1,10 @@
 package io.flotilla.node.broker.kafka.read;
 
+import com.google.common.base.Ticker;
 import com.google.common.cache.CacheBuilder;
+import io.flotilla.node.broker.group.ResumeCalls;
 import io.flotilla.node.model.PartitionId;
-import java.time.Duration;
+import io.flotilla.node.model.Time;
 import java.util.Map;
 
 /**
@@ -13,9 +15,27 @@ import java.util.Map;
 final class Resets {
   private record Key(long reader, PartitionId partition) {}
 
-  /** Each replaces an entry of {@link LastReads}, whose heap was charged. */
-  private final Map<Key, Long> readMs =
-      CacheBuilder.newBuilder().expireAfterWrite(Duration.ofMinutes(1)).<Key, Long>build().asMap();
+  /** About 12 MB. An entry goes as soon as its consumer has asked. */
+  private static final int WAITING_MAX = 100_000;
+
+  private final Map<Key, Long> readMs;
+
+  Resets(Time time) {
+    Ticker ticker =
+        new Ticker() {
+          @Override
+          public long read() {
+            return time.nanos();
+          }
+        };
+    readMs =
+        CacheBuilder.newBuilder()
+            .ticker(ticker)
+            .expireAfterWrite(ResumeCalls.WAIT_MAX)
+            .maximumSize(WAITING_MAX)
+            .<Key, Long>build()
+            .asMap();
+  }
 
   void add(long reader, PartitionId partition, long unixMs) {
     readMs.merge(new Key(reader, partition), unixMs, Math::min);

@@ -62,11 +62,10 @@ record CampaignBackup(TestCluster cluster, TestBucket bucket, Duration keep, Dur
 
   /** Starts the backup unless it runs. Returns a new point. */
   BackupPoint begin() {
-    return ask(
-        admin -> {
-          admin.backups().start(bucket.url(), keep, interval);
-          return admin.backups().backUpNow(Campaign.SOON);
-        });
+    return ask(admin -> {
+      admin.backups().start(bucket.url(), keep, interval);
+      return admin.backups().backUpNow(Campaign.SOON);
+    });
   }
 
   /** For a healed cluster: the backup has gone on since that point, and lacks nothing. */
@@ -112,11 +111,10 @@ record CampaignBackup(TestCluster cluster, TestBucket bucket, Duration keep, Dur
       new Restoring(client.admin().backups(), Campaign.SOON.multipliedBy(2)).cluster(bucket.url());
       next.awaitCaughtUp();
       furtherCheck.accept(next);
-      histories.forEach(
-          (topic, history) -> {
-            ReplicaDump.recordRestored(next::wire, topic, history);
-            violations.addAll(Checker.check(history));
-          });
+      histories.forEach((topic, history) -> {
+        ReplicaDump.recordRestored(next::wire, topic, history);
+        violations.addAll(Checker.check(history));
+      });
       Map<String, Long> restored = committed(client.admin(), histories.keySet());
       if (!restored.equals(committed)) {
         violations.add(

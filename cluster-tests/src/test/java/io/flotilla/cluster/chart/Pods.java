@@ -315,17 +315,15 @@ final class Pods implements AutoCloseable {
 
   @Override
   public void close() {
-    containers.forEach(
-        (node, id) -> {
-          docker.removeContainerCmd(id).withForce(true).withRemoveVolumes(true).exec();
-          set.getSpec()
-              .getVolumeClaimTemplates()
-              .forEach(
-                  claim ->
-                      docker
-                          .removeVolumeCmd(name + "-" + claim.getMetadata().getName() + "-" + node)
-                          .exec());
-        });
+    containers.forEach((node, id) -> {
+      docker.removeContainerCmd(id).withForce(true).withRemoveVolumes(true).exec();
+      set.getSpec()
+          .getVolumeClaimTemplates()
+          .forEach(claim ->
+              docker
+                  .removeVolumeCmd(name + "-" + claim.getMetadata().getName() + "-" + node)
+                  .exec());
+    });
     network.remove();
   }
 }

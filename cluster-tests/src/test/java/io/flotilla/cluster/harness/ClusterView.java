@@ -100,9 +100,9 @@ final class ClusterView {
     Await.until(
         "nodes " + expected + " are whole, see each other and a metadata leader",
         settleMax,
-        () ->
-            expected.stream()
-                .allMatch(node -> sees(cluster.wire(node), expected) && isSettled(node)));
+        () -> // The cheap question first.
+        expected.stream().allMatch(this::isSettled)
+                && expected.stream().allMatch(node -> sees(cluster.wire(node), expected)));
     System.out.printf(
         "nodes %s are ready after %d ms%n", expected, (System.nanoTime() - begin) / 1_000_000);
   }

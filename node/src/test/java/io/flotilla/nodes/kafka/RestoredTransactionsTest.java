@@ -92,10 +92,9 @@ class RestoredTransactionsTest {
 
     void awaitRestores() {
       soon()
-          .until(
-              () ->
-                  backups().listRestores().stream()
-                      .noneMatch(one -> one.getState() == RestoreState.RESTORE_STATE_RUNNING));
+          .until(() ->
+              backups().listRestores().stream()
+                  .noneMatch(one -> one.getState() == RestoreState.RESTORE_STATE_RUNNING));
     }
 
     List<String> read(String topic) {

@@ -164,9 +164,7 @@ class RestoredTransactionsTest {
           COMMITTED.incrementAndGet();
           admin.deleteRecords(Map.of(ORDERS, RecordsToDelete.beforeOffset(amount))).all().get();
         }
-        while (RESTING.get() && WORKING.get()) {
-          Thread.sleep(50);
-        }
+        soon().pollInSameThread().forever().until(() -> !RESTING.get() || !WORKING.get());
       }
     } catch (InterruptedException | ExecutionException e) {
       throw new IllegalStateException(e);

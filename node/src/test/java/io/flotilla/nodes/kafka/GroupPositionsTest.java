@@ -229,11 +229,12 @@ class GroupPositionsTest {
         assertThat(committed(member.client, "t", true)).isEqualTo(-1);
       }
       assertThat(latest(lost, "t")).isOne();
+      assertThat(fetch(lost, "t", 2)).as("from an earlier assignment").isEqualTo(Errors.NONE);
       own.nodes.clock.advance(Duration.ofMinutes(5));
       publish(own, "t", 0, "after all that the timers have proposed");
 
       assertThat(latest(next, "t")).isOne();
-      assertThat(fetch(next, "t", 1)).isEqualTo(Errors.NONE);
+      assertThat(fetch(lost, "t", 1)).as("on another connection").isEqualTo(Errors.NONE);
       own.nodes.clock.advance(Duration.ofMinutes(1));
       await().until(() -> latest(monitor, "t") == 3);
     }
@@ -256,6 +257,26 @@ class GroupPositionsTest {
           await().until(() -> fetch(next, "t", 1) == Errors.NONE);
           assertThat(latest(next, "t")).isEqualTo(2);
         }
+      }
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void aNodeThatForwardsTellsTheLeaderOfTheMembersFetch(@TempDir Path dir) throws Exception {
+    try (var own = new KafkaCluster(3, dir)) {
+      try (RawMember member = returning(own, "t")) {
+        assertThat(committed(member.client, "t", true)).isEqualTo(-1);
+      }
+      int follower = Records.leader(own, "t", 1, 2, 3) % 3 + 1;
+      try (RawClient next = new RawClient(own.singlePort(follower));
+          RawClient monitor = new RawClient(own.singlePort(follower))) {
+        assertThat(await().until(() -> latest(next, "t"), offset -> offset >= 0)).isOne();
+        await().until(() -> fetch(next, "t", 1) == Errors.NONE);
+        own.nodes
+            .clock
+            .advancing(Duration.ofSeconds(20), Duration.ofMinutes(30))
+            .until(() -> latest(monitor, "t") == 2);
       }
     }
   }

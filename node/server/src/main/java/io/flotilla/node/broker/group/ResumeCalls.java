@@ -16,6 +16,8 @@ import io.flotilla.proto.state.v1.EndResumePoints;
 import io.flotilla.proto.state.v1.ResumePoint;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Asks a partition's leader for a reader's {@link ResumePoints}. Many clients may be that reader,
@@ -26,6 +28,8 @@ public record ResumeCalls(Router router) {
   /** How long a reader may stay without a position. Others with its id see an old end meanwhile. */
   public static final Duration WAIT_MAX = Duration.ofHours(1);
 
+  private static final Logger LOG = LoggerFactory.getLogger(ResumeCalls.class);
+  private static final Duration REPORT_MAX = Duration.ofSeconds(5);
   private static final long LAST_MS = Duration.ofMinutes(1).toMillis();
 
   /** Identifies a consumer on all its connections. */
@@ -39,11 +43,17 @@ public record ResumeCalls(Router router) {
     return call(id, ReadOffsetsRequest.newBuilder().setReader(reader), context);
   }
 
-  /** Reports a fetch by a connection that got an answer with this version. */
-  public CompletableFuture<?> used(
-      PartitionId id, long reader, long version, RequestContext context) {
-    return call(
-        id, ReadOffsetsRequest.newBuilder().setReader(reader).setUsedVersion(version), context);
+  /** Reports that the reader has fetched at the offset of an answer with this version. */
+  public void used(PartitionId id, long reader, long version) {
+    var request = ReadOffsetsRequest.newBuilder().setReader(reader).setUsedVersion(version);
+    var unused =
+        CompletableFuture.completedFuture(RequestContext.ofNode(REPORT_MAX, Runnable::run))
+            .thenCompose(context -> call(id, request, context))
+            .whenComplete((_, failure) -> {
+              if (failure != null) {
+                LOG.debug("resume points stay until they are overdue partition={}", id, failure);
+              }
+            });
   }
 
   private CompletableFuture<OffsetSnapshot> call(

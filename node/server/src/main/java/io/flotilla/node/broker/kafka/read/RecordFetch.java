@@ -28,7 +28,6 @@ import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.retry.ErrorClass;
 import java.time.Duration;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
@@ -45,7 +44,6 @@ import org.slf4j.LoggerFactory;
  */
 final class RecordFetch {
   private static final Logger LOG = LoggerFactory.getLogger(RecordFetch.class);
-  private static final Duration REPORT_MAX = Duration.ofSeconds(1);
 
   /** A waiting fetch checks this often whether its leaders have moved, or its node stops. */
   private static final long CHECK_MS = 200;
@@ -68,6 +66,7 @@ final class RecordFetch {
   private final long beganNanos = System.nanoTime();
   private final Router router;
   private final Resets resets;
+  private final Answers answers;
   private final RequestContext context;
   private final QuotaMeter quota;
   private final Request request;
@@ -92,6 +91,7 @@ final class RecordFetch {
   RecordFetch(
       Router router,
       Resets resets,
+      Answers answers,
       BatchLimits limits,
       Time time,
       RequestContext context,
@@ -100,6 +100,7 @@ final class RecordFetch {
       BooleanSupplier leaving) {
     this.router = router;
     this.resets = resets;
+    this.answers = answers;
     this.context = context;
     this.quota = quota;
     this.request = request;
@@ -125,33 +126,20 @@ final class RecordFetch {
   private CompletableFuture<RecordPart> find(RecordPart part, PartitionLookup topics) {
     return topics
         .find(part.wanted.topic(), part.wanted.partition())
-        .thenCompose(topic -> notePosition(part, topic).thenCompose(_ -> place(part, topic)))
+        .thenCompose(topic -> place(part, topic))
         .exceptionally(thrown -> {
           part.failure = part.forConsumer(StatusMapper.rejection(thrown));
           return part;
         });
   }
 
-  /** The first fetch after an answer to ListOffsets shows that the answer has arrived. */
-  private CompletableFuture<?> notePosition(RecordPart part, TopicInfo topic) {
-    PartitionId id = topic.partition(part.wanted.partition());
-    requireSameLog(part.wanted, topic);
-    OptionalLong version = request.session().resumed.fetches(id);
-    version.ifPresent(_ -> resets.remove(reader(), id));
-    return version.orElse(0) == 0
-        ? CompletableFuture.completedFuture(part)
-        : new ResumeCalls(router)
-            .used(id, reader(), version.getAsLong(), context.asking(REPORT_MAX))
-            .handle((_, failure) -> {
-              if (failure != null) {
-                LOG.debug("resume points stay until they are overdue partition={}", id, failure);
-              }
-              return part;
-            });
-  }
-
   private CompletableFuture<RecordPart> place(RecordPart part, TopicInfo topic) {
     PartitionId id = topic.partition(part.wanted.partition());
+    requireSameLog(part.wanted, topic);
+    if (request.session().resumed.fetches(id)) {
+      resets.remove(reader(), id);
+    }
+    answers.fetches(this::reader, id, part.wanted.offset());
     part.topic = topic;
     Partition local = router.readable(id);
     if (local == null && !request.forwards()) {

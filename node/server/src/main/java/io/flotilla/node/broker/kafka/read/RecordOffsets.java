@@ -46,14 +46,24 @@ final class RecordOffsets {
   }
 
   CompletableFuture<List<Answer>> answer(
-      List<Question> questions, String clientId, Resumed connection, Resets resets) {
+      List<Question> questions,
+      String clientId,
+      Resumed connection,
+      Resets resets,
+      Answers answers) {
     long reader = ResumeCalls.reader(context.caller().owner(), clientId);
-    return each(questions, (topic, asked) -> resume(topic, asked, reader, connection, resets));
+    return each(
+        questions, (topic, asked) -> resume(topic, asked, reader, connection, resets, answers));
   }
 
   /** A consumer without a position asks for the start or the end. Either ends its points. */
   private CompletableFuture<Answer> resume(
-      TopicInfo topic, Question asked, long reader, Resumed connection, Resets resets) {
+      TopicInfo topic,
+      Question asked,
+      long reader,
+      Resumed connection,
+      Resets resets,
+      Answers answers) {
     int partition = asked.partition();
     boolean latest = asked.timeMs() == RecordReadApi.LATEST;
     if (!latest && asked.timeMs() != RecordReadApi.EARLIEST) {
@@ -69,9 +79,13 @@ final class RecordOffsets {
                   if (resetMs != 0) { // Only now, since the client asks again after an error.
                     resets.remove(reader, id);
                   }
-                  return points.hasResumeOffset() && connection.needs(id, points.getResumeVersion())
-                      ? new Answer(Math.min(found.offset(), points.getResumeOffset()), -1, null)
-                      : found;
+                  long version = points.getResumeVersion();
+                  if (!points.hasResumeOffset() || !connection.needs(id, version)) {
+                    return found;
+                  }
+                  long start = Math.min(found.offset(), points.getResumeOffset());
+                  answers.add(reader, id, start, version);
+                  return new Answer(start, -1, null);
                 }));
   }
 

@@ -123,6 +123,7 @@ public final class RecordReadApi {
   public record Answer(long offset, long timestampMs, @Nullable FlotillaException failure) {}
 
   private final Resets resets;
+  private final Answers answers;
   private final Router router;
   private final BatchLimits limits;
   private final Time time;
@@ -134,6 +135,7 @@ public final class RecordReadApi {
   public RecordReadApi(Router router, BrokerSettings settings, Time time) {
     this.time = time;
     this.resets = new Resets(router.clock());
+    this.answers = new Answers(router);
     this.router = router;
     this.limits = settings.limits();
   }
@@ -141,7 +143,8 @@ public final class RecordReadApi {
   /** Completes on a call thread. */
   public CompletableFuture<Fetched> fetch(Admission call, Request request) {
     return call.serveParts((context, quota) ->
-        new RecordFetch(router, resets, limits, time, context, quota, request, () -> leaving)
+        new RecordFetch(
+                router, resets, answers, limits, time, context, quota, request, () -> leaving)
             .run());
   }
 
@@ -155,7 +158,7 @@ public final class RecordReadApi {
       Session session) {
     return call.serveParts((context, quota) ->
         new RecordOffsets(router, context, isolation, forwards)
-            .answer(questions, clientId, session.resumed, resets));
+            .answer(questions, clientId, session.resumed, resets, answers));
   }
 
   /**

@@ -4,7 +4,6 @@ import io.flotilla.node.budget.Holding;
 import io.flotilla.node.model.PartitionId;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.OptionalLong;
 
 /**
  * The resume points that one connection is done with: it has asked for an offset, and has fetched
@@ -46,11 +45,9 @@ final class Resumed {
     }
   }
 
-  /** Notes a fetch. If it shows a new position, returns the points' version; 0 after a reset. */
-  synchronized OptionalLong fetches(PartitionId id) {
+  /** Notes a fetch. Returns whether it shows that the connection has found a position. */
+  synchronized boolean fetches(PartitionId id) {
     Told last = told.get(id);
-    return last != null && !last.fetched && told.replace(id, last, new Told(last.version, true))
-        ? OptionalLong.of(last.version)
-        : OptionalLong.empty();
+    return last != null && !last.fetched && told.replace(id, last, new Told(last.version, true));
   }
 }

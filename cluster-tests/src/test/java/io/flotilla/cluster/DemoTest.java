@@ -1,11 +1,11 @@
 package io.flotilla.cluster;
 
+import static io.flotilla.junit.Timeouts.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Build;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
-import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 @Tag("alone") // It saturates the processors.
 class DemoTest {
-  private static final Duration DEMO_MAX = Duration.ofSeconds(90);
   private static final int LINES_MAX = 40;
   private static final Pattern LAST_LINE =
       Pattern.compile(
@@ -25,10 +24,11 @@ class DemoTest {
   @Test
   void demoLosesNothingWhenItKillsALeader() {
     Build.prepare();
-    String java = "FLOTILLA_JAVA_OPTS=" + System.getProperty("flotilla.node.java-opts", "");
+    String options = System.getProperty("flotilla.node.java-opts", "");
+    String java = "FLOTILLA_JAVA_OPTS=" + options + " " + NodeProcess.MORE_JIT_THREADS;
 
     Script.Result demo =
-        Script.in(NodeProcess.home()).run(DEMO_MAX, "env", java, "./flotilla", "demo").succeeded();
+        Script.in(NodeProcess.home()).run(SOON, "env", java, "./flotilla", "demo").succeeded();
 
     Matcher last = LAST_LINE.matcher(demo.lastLine());
     assertThat(last.matches()).as(demo.output()).isTrue();
@@ -45,7 +45,7 @@ class DemoTest {
   void eachUserGetsNotificationsInOrderThoughAWorkerAndALeaderAreKilled() {
     Build.prepare();
     Script.Result demo =
-        Script.in(NodeProcess.home()).run(DEMO_MAX, "./flotilla", "demo", "work").succeeded();
+        Script.in(NodeProcess.home()).run(SOON, "./flotilla", "demo", "work").succeeded();
 
     assertThat(demo.lastLine())
         .startsWith("demo: published=72 sent=71 dead-lettered=1 lost=0 out-of-order=0 ");

@@ -10,7 +10,9 @@ import io.flotilla.cluster.harness.TestBucket;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.node.core.Seeds;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
@@ -60,7 +62,16 @@ class EachFaultTest {
 
   @AutoClose private static final TestBucket bucket = new TestBucket();
 
-  @RegisterExtension static final TestCluster cluster = CampaignBackup.prepare(cluster(), bucket);
+  @RegisterExtension
+  static final TestCluster cluster = CampaignBackup.prepare(cluster(), bucket).withJava(java());
+
+  /** The options of {@code run-campaign}, which has their reasons. */
+  private static List<String> java() {
+    List<String> options = new ArrayList<>(bucket.javaOptions());
+    options.addAll(List.of("-XX:+UseSerialGC", "-XX:+UseTransparentHugePages"));
+    options.add(NodeProcess.MORE_JIT_THREADS);
+    return options;
+  }
 
   private static TestCluster cluster() {
     return Night.ON || !CHOSEN.isEmpty()

@@ -1,6 +1,7 @@
 package io.flotilla.cluster.harness;
 
 import com.google.protobuf.TextFormat;
+import io.flotilla.junit.Timeouts;
 import io.flotilla.nodes.fixture.Requests;
 import io.flotilla.proto.internal.v1.DescribeReplicasRequest;
 import io.flotilla.proto.internal.v1.HelloRequest;
@@ -35,7 +36,7 @@ final class ClusterView {
   private final TestCluster cluster;
 
   /** How long a cluster may take to form, elect, or catch up on a slow machine. */
-  private Duration settleMax = Duration.ofMinutes(2);
+  private Duration settleMax = Timeouts.SOON;
 
   private List<String> busyTopics = List.of();
 

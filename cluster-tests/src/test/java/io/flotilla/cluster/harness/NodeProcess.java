@@ -30,6 +30,9 @@ public final class NodeProcess {
   /** Less than a stopping node waits for a silent one. GracefulStopTest checks the real target. */
   public static final Duration TERMINATE_MAX = Duration.ofSeconds(20);
 
+  /** In a node that starts under load, one JIT thread would compete with 30 busy ones. */
+  public static final String MORE_JIT_THREADS = "-XX:CICompilerCount=16";
+
   private static final int NODES_MAX = 5;
 
   /** The last words of the node, or of Java. */

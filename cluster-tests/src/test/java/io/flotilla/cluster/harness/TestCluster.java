@@ -94,7 +94,7 @@ public final class TestCluster
     return this;
   }
 
-  /** Sets the timeout to form, elect or catch up. The default is two minutes. */
+  /** Sets the timeout to form, elect or catch up. The default is {@link Timeouts#SOON}. */
   public TestCluster settlingWithin(Duration atMost) {
     view.settleWithin(atMost);
     return this;

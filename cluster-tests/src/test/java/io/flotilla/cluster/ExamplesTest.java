@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executors;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -37,16 +36,12 @@ class ExamplesTest {
   @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 
   @Test
-  void examplesCreatePublishAndSubscribe() throws Exception {
+  void examplesCreatePublishAndSubscribe() {
     assertThat(run(AdminExample.class)).contains("orders: 6 partitions", "nodes: 3");
     assertThat(run(PublishExample.class)).contains("orders");
-    try (var threads = Executors.newCachedThreadPool()) { // Each group ends with a wait of 5 s.
-      var parallel = threads.submit(() -> run(ParallelExample.class));
-      var group = threads.submit(() -> run(GroupExample.class));
-      assertThat(run(SubscribeExample.class)).contains("orders-").contains("next: {");
-      assertThat(group.get()).contains("orders-").contains("next: {");
-      assertThat(parallel.get()).contains("processed");
-    }
+    assertThat(run(SubscribeExample.class)).contains("orders-").contains("next: {");
+    assertThat(run(GroupExample.class)).contains("orders-").contains("next: {");
+    assertThat(run(ParallelExample.class)).contains("processed");
     assertThat(run(Orders.class)).contains("customer-7: two books");
   }
 
@@ -67,7 +62,6 @@ class ExamplesTest {
   private static String run(Class<?> example) {
     Path examples = NodeProcess.home().resolve("client/target/test-classes");
     List<String> command = new ArrayList<>(List.of(JAVA, "-XX:TieredStopAtLevel=1"));
-    command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining"));
     command.addAll(Build.cacheFlags()); // The cache has the client's classes, too.
     command.addAll(List.of("-cp", Build.classPath() + File.pathSeparator + examples));
     command.addAll(List.of(example.getName(), cluster.servers()));

@@ -63,7 +63,7 @@ final class Campaign {
    *
    * @param events acknowledged before the faults, and again after them
    * @param tick between two writes to the tiered topic, and between two scheduled events
-   * @param slowdown multiplies the clients' pauses
+   * @param slowdown multiplies the clients' pauses in a scenario that runs by time
    */
   private record Demands(int faultsMin, int events, Duration tick, int slowdown) {
     static final Demands USUAL = new Demands(1, 500, Duration.ofMillis(250), 1);
@@ -76,10 +76,6 @@ final class Campaign {
 
     /** Most runs have no fault, and the soak test's own load needs the processors. */
     static final Demands SOAK = new Demands(0, 100, Duration.ofSeconds(1), 1);
-
-    static Demands withBackup() {
-      return Runtime.getRuntime().availableProcessors() < 4 ? SMALL_MACHINE : USUAL;
-    }
   }
 
   private final TestCluster cluster;
@@ -131,13 +127,9 @@ final class Campaign {
         bucket == null ? null : new CampaignBackup(cluster, bucket),
         cluster,
         reports,
-        bucket == null ? Demands.USUAL : Demands.withBackup());
-  }
-
-  /** The same with a backup that pauses between its points. */
-  static Campaign paced(TestCluster cluster, Path reports, TestBucket bucket) {
-    return new Campaign(
-        CampaignBackup.paced(cluster, bucket), cluster, reports, Demands.withBackup());
+        bucket != null && Runtime.getRuntime().availableProcessors() < 4
+            ? Demands.SMALL_MACHINE
+            : Demands.USUAL);
   }
 
   /** For the soak test. */
@@ -180,11 +172,10 @@ final class Campaign {
 
   /** Runs one round of each scenario in random order, and checks them together. */
   Outcome runEach(Collection<Scenario> scenarios, long seed) {
-    int slowdown = cluster.hasKafka() ? 1 : demands.slowdown(); // With Kafka, run() slows down.
     return run(
         "EACH",
         seed,
-        slowdown * LONG_PAUSE_MS,
+        LONG_PAUSE_MS,
         false, // No pause: each round waits for progress instead.
         stage -> {
           List<Scenario> order = new ArrayList<>(scenarios);

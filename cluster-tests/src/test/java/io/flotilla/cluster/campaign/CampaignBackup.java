@@ -44,11 +44,6 @@ record CampaignBackup(TestCluster cluster, TestBucket bucket, Duration keep, Dur
     this(cluster, bucket, KEEP, INTERVAL);
   }
 
-  /** On two processors, a point in each second would leave little time for a node to catch up. */
-  static CampaignBackup paced(TestCluster cluster, TestBucket bucket) {
-    return new CampaignBackup(cluster, bucket, KEEP, INTERVAL.multipliedBy(3));
-  }
-
   /** Prepares a cluster that is not started yet. */
   static TestCluster prepare(TestCluster cluster, TestBucket bucket) {
     return cluster.with("topics.cleanup-interval: 2s").withJava(bucket.javaOptions());

@@ -9,7 +9,6 @@ import io.flotilla.cluster.harness.SlowDisk;
 import io.flotilla.cluster.harness.TestBucket;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.node.core.Seeds;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -87,11 +86,8 @@ class EachFaultTest {
 
   @Test
   void noFaultLosesDuplicatesOrReordersEvents() {
-    Path reports = NodeProcess.home().resolve("cluster-tests/target/campaign");
     Campaign campaign =
-        cluster.hasKafka()
-            ? new Campaign(cluster, reports, bucket)
-            : Campaign.paced(cluster, reports, bucket);
+        new Campaign(cluster, NodeProcess.home().resolve("cluster-tests/target/campaign"), bucket);
 
     Set<Scenario> scenarios = EnumSet.complementOf(EnumSet.copyOf(IN_TURN));
     if (!Night.ON) {

@@ -121,6 +121,10 @@ final class ToyConsumerService extends ConsumerServiceGrpc.ConsumerServiceImplBa
         fail(asked.getFetchId(), ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND);
         return;
       }
+      // Like a node, before the offset: it means nothing in a recreated topic.
+      if (failsForTopic(asked.getFetchId(), asked.getTopic(), asked.getTopicId())) {
+        return;
+      }
       long position =
           switch (asked.getStart().getKind()) {
             case START_FROM_LATEST -> log.end();
@@ -153,14 +157,21 @@ final class ToyConsumerService extends ConsumerServiceGrpc.ConsumerServiceImplBa
       }
     }
 
+    private boolean failsForTopic(int fetchId, String topic, long topicId) {
+      Topic now = cluster.topics.get(topic);
+      if (now != null && (topicId == 0 || now.getTopicId() == topicId)) {
+        return false;
+      }
+      fail(
+          fetchId,
+          now == null
+              ? ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND
+              : ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION);
+      return true;
+    }
+
     private boolean step(int fetchId, Fetch fetch) {
-      Topic now = cluster.topics.get(fetch.topic);
-      if (now == null || (fetch.topicId != 0 && now.getTopicId() != fetch.topicId)) {
-        fail(
-            fetchId,
-            now == null
-                ? ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND
-                : ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION);
+      if (failsForTopic(fetchId, fetch.topic, fetch.topicId)) {
         return false;
       }
       StoredBatch batch = fetch.log.at(fetch.position);

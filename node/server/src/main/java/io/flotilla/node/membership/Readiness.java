@@ -1,5 +1,6 @@
 package io.flotilla.node.membership;
 
+import com.google.common.base.Throwables;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.raft.group.RaftMemberState;
 import io.flotilla.task.TaskThread;
@@ -195,7 +196,7 @@ public final class Readiness implements AutoCloseable {
                   if (fault == null) { // After a failure, the next check tries again.
                     check();
                   } else {
-                    lastFailure = fault.toString();
+                    lastFailure = Throwables.getRootCause(fault).toString();
                   }
                 },
                 thread);

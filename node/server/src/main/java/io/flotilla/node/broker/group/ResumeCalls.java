@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Asks a partition's leader for a reader's {@link ResumePoints}. Many clients may be that reader,
  * and an answer may be lost. So the points end a minute after a client has fetched with its answer.
- * Thread-safe; non-blocking.
+ * Once they are older than {@link #WAIT_MAX}, the answer is enough. Thread-safe; non-blocking.
  */
 public record ResumeCalls(Router router) {
   /** How long a reader may stay without a position. Others with its id see an old end meanwhile. */

@@ -20,7 +20,8 @@ final class Answers {
   private final ResumeCalls leaders;
 
   Answers(Router router) {
-    unused = ReaderPartition.waiting(router.clock(), UNUSED_MAX);
+    var waiting = ReaderPartition.waiting(router.clock()).maximumSize(UNUSED_MAX);
+    unused = waiting.<ReaderPartition, Told>build().asMap();
     leaders = new ResumeCalls(router);
   }
 

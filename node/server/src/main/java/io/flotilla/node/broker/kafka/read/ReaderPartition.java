@@ -5,13 +5,12 @@ import com.google.common.cache.CacheBuilder;
 import io.flotilla.node.broker.group.ResumeCalls;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
-import java.util.Map;
 
 /** A consumer in a partition, on any of its connections; see {@link ResumeCalls#reader}. */
 record ReaderPartition(long reader, PartitionId partition) {
 
-  /** A thread-safe map whose entries wait for their reader's next request, but not for ever. */
-  static <V> Map<ReaderPartition, V> waiting(Time time, int entriesMax) {
+  /** For entries that wait for their reader's next request, but not for ever. */
+  static CacheBuilder<Object, Object> waiting(Time time) {
     Ticker ticker =
         new Ticker() {
           @Override
@@ -19,11 +18,6 @@ record ReaderPartition(long reader, PartitionId partition) {
             return time.nanos();
           }
         };
-    return CacheBuilder.newBuilder()
-        .ticker(ticker)
-        .expireAfterWrite(ResumeCalls.WAIT_MAX)
-        .maximumSize(entriesMax)
-        .<ReaderPartition, V>build()
-        .asMap();
+    return CacheBuilder.newBuilder().ticker(ticker).expireAfterWrite(ResumeCalls.WAIT_MAX);
   }
 }

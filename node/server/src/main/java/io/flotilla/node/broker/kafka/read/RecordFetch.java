@@ -174,9 +174,9 @@ final class RecordFetch {
     if (part.wanted.offset() <= firstNew) {
       return part;
     }
+    resets.add(reader(), part.id(), readMs); // First: if it fails, the consumer asks again.
     request.session().lastReads.forget(part.wanted);
     request.session().resumed.reset(part.id());
-    resets.add(reader(), part.id(), readMs);
     throw new FlotillaException(
         ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE, "the topic was created again");
   }

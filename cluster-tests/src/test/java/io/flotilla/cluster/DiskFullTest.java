@@ -11,7 +11,6 @@ import io.flotilla.cluster.workload.Batches;
 import io.flotilla.cluster.workload.RawStream;
 import io.flotilla.cluster.workload.Rejection;
 import io.flotilla.cluster.workload.ReplicaDump;
-import io.flotilla.cluster.workload.Restarts;
 import io.flotilla.cluster.workload.Verdict;
 import io.flotilla.cluster.workload.Workload;
 import io.flotilla.node.core.Seeds;
@@ -155,7 +154,7 @@ class DiskFullTest {
     await(1, DiskState.DISK_STATE_FULL);
 
     cluster.restart(1);
-    Restarts.awaitSettled(cluster, 1);
+    cluster.awaitSettled(1);
     cluster.awaitReady();
 
     await(1, DiskState.DISK_STATE_FULL);

@@ -9,7 +9,6 @@ import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.Noise;
-import io.flotilla.cluster.workload.Restarts;
 import io.flotilla.node.budget.TokenBucket;
 import io.flotilla.node.core.Seeds;
 import io.flotilla.node.model.Time;
@@ -91,7 +90,7 @@ class LongOutageTest {
     Await.until("most is copied", SOON, () -> received() - before > 60 * MIB);
     int leader = cluster.awaitLeader("orders", 0);
     cluster.restart(leader);
-    Restarts.awaitSettled(cluster, leader);
+    cluster.awaitSettled(leader);
     assertEqual();
 
     assertThat(running.replicaBytes()).isPositive();

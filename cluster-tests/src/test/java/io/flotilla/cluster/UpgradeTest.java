@@ -294,7 +294,7 @@ class UpgradeTest {
         cluster.node(1).terminate(STOP_MAX);
         cluster.wipe(1);
         cluster.start(1);
-        workload.easeDuring(() -> Restarts.awaitSettled(cluster, 1));
+        workload.easeDuring(() -> cluster.awaitSettled(1));
         cluster.awaitWhole();
         assertThat(cluster.node(1).data().resolve("identity.json")).content().contains("format");
         workload.awaitAcknowledged(SOME, SOON);
@@ -343,7 +343,7 @@ class UpgradeTest {
       cluster.killAll();
       install(released()); // Once, since a node that starts must not read it half written.
       cluster.ids().forEach(cluster::start);
-      cluster.ids().forEach(node -> Restarts.awaitSettled(cluster, node));
+      cluster.ids().forEach(cluster::awaitSettled);
       cluster.awaitWhole();
       Await.until("all know the level", SOON, () -> features(cluster).supported() == OLDER);
       cluster.node(1).terminate(STOP_MAX);

@@ -33,6 +33,9 @@ class LeavingMembersTest {
   void aMemberIsOutOfTheGroupWhenCloseReturns() {
     cluster.createTopic("calm", 1);
     try (FlotillaClient client = FlotillaClient.connect(cluster.servers())) {
+      // close waits for 3 s at most, and cold nodes can take longer.
+      join(client, "calm").close();
+      Await.until("the first member has left", SOON, () -> describe("calm").getMemberCount() == 0);
       for (int round = 0; round < 20; round++) {
         join(client, "calm").close();
         assertThat(describe("calm").getMembersList()).as("round " + round).isEmpty();

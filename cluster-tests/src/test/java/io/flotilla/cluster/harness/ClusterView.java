@@ -142,6 +142,10 @@ final class ClusterView {
     return missing;
   }
 
+  void awaitSettled(int node) {
+    Await.until("node " + node + " is in all its Raft groups", settleMax, () -> isSettled(node));
+  }
+
   /** Whether a node is a member of every Raft group that it should have, coordinators included. */
   private boolean isSettled(int node) {
     return cluster.node(node).clusterFile() != null // If secured, only nodes may ask.

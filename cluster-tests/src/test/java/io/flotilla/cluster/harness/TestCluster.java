@@ -240,6 +240,11 @@ public final class TestCluster
     view.awaitReady();
   }
 
+  /** Waits until a node has all its replicas. Asks only this node, so it loads no other. */
+  public void awaitSettled(int node) {
+    view.awaitSettled(node);
+  }
+
   /** Waits until no replica is being rebuilt any more and all nodes vote for the metadata. */
   public void awaitWhole() {
     view.awaitWhole();

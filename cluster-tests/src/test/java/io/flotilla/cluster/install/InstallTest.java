@@ -25,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
  * test keeps its folder, which has each node's log.
  */
 @Tag("long")
-@Tag("alone") // It saturates the processors.
 class InstallTest {
   private static final Path ROOT = NodeProcess.home();
 

@@ -552,6 +552,10 @@ class GroupPositionsTest {
       assertThat(tool.commit(9, "reset", -1).code()).isZero();
       assertThat(reader.committed(Set.of(partition)).get(partition)).isNull();
     }
+    publish(cluster, "reset", 0, "after the commit");
+    try (var member = member("reset", "classic")) {
+      assertThat(positions(member)).containsExactly(2L);
+    }
   }
 
   @Test

@@ -232,7 +232,7 @@ public record LeaderOffsetCalls(Router router) {
               && partition
                   .committedOffsets()
                   .isCleared(request.getGroup(), request.getBornGeneration()));
-      if (partition.cachedState().hasTransactions()) {
+      if (snapshot.getCleared() || partition.cachedState().hasTransactions()) {
         snapshot.setClaimedUnixMs(
             partition.committedOffsets().unixMs(request.getGroup(), request.getBornGeneration()));
       }

@@ -65,7 +65,11 @@ final class KafkaStarts {
 
   private boolean beginsAtStart(PartitionId id, OffsetSnapshot at) {
     GroupTopic topic = topics.get(id.topicId());
-    if (topic == null || at.getCleared()) {
+    if (topic == null) {
+      return false;
+    }
+    if (at.getCleared()) { // KafkaJS commits -1 by itself, but not the end that it then finds.
+      resumeMs.put(id, at.getClaimedUnixMs());
       return false;
     }
     if (id.partition() >= topic.getFirstDiscovered()

@@ -3,6 +3,7 @@ package io.flotilla.nodes.kafka;
 import static io.flotilla.nodes.kafka.RawReads.fetch;
 import static io.flotilla.nodes.kafka.RawReads.latest;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,13 +37,14 @@ class ReadersWithoutGroupTest {
     }
   }
 
-  /** The reader has read the old topic to its end, at offset 2. The new one has three events. */
-  private static void loseThePosition(RawClient reader, String topic) throws Exception {
+  /** Each reader has read the old topic to its end, at offset 2. The new one has three events. */
+  private static void loseThePosition(String topic, RawClient... readers) throws Exception {
     create(topic, "old", "old");
-    assertThat(fetch(reader, topic, 0)).isEqualTo(Errors.NONE);
+    assertThat(readers).allSatisfy(one -> assertThat(fetch(one, topic, 0)).isEqualTo(Errors.NONE));
     admin.deleteTopics(List.of(topic)).all().get();
     create(topic, "first", "second", "third");
-    assertThat(fetch(reader, topic, 2)).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
+    assertThat(readers)
+        .allSatisfy(one -> assertThat(fetch(one, topic, 2)).isEqualTo(Errors.OFFSET_OUT_OF_RANGE));
   }
 
   /** Some clients ask only in the program's next poll, and on another connection. */
@@ -50,19 +52,33 @@ class ReadersWithoutGroupTest {
   void aReaderIsSentToTheStartAlsoIfItAsksMinutesLater() throws Exception {
     try (RawClient reader = new RawClient(cluster.port(1));
         RawClient second = new RawClient(cluster.port(1))) {
-      loseThePosition(reader, "assigned");
+      loseThePosition("assigned", reader);
       cluster.nodes.clock.advance(Duration.ofMinutes(5));
 
       assertThat(List.of(latest(second, "assigned"), latest(reader, "assigned")))
-          .containsExactly(0L, 3L);
+          .containsExactly(0L, 0L);
       assertThat(fetch(reader, "assigned", 2)).isEqualTo(Errors.NONE);
+    }
+  }
+
+  @Test
+  void readersWithOneIdAreAllSentToTheStartUntilAMinuteAfterAFetch() throws Exception {
+    try (RawClient reader = new RawClient(cluster.port(1));
+        RawClient twin = new RawClient(cluster.port(1))) {
+      loseThePosition("twins", reader, twin);
+      assertThat(latest(reader, "twins")).isZero();
+      assertThat(fetch(reader, "twins", 0)).isEqualTo(Errors.NONE);
+
+      assertThat(List.of(latest(reader, "twins"), latest(twin, "twins"))).containsExactly(3L, 0L);
+      cluster.nodes.clock.advance(Duration.ofMinutes(1));
+      await().until(() -> latest(twin, "twins") == 3);
     }
   }
 
   @Test
   void aReaderThatFindsThatStartItselfSeesThePresentEnd() throws Exception {
     try (RawClient reader = new RawClient(cluster.port(1))) {
-      loseThePosition(reader, "found");
+      loseThePosition("found", reader);
 
       assertThat(fetch(reader, "found", 0)).isEqualTo(Errors.NONE);
       assertThat(latest(reader, "found")).isEqualTo(3);

@@ -6,6 +6,7 @@ import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.broker.stream.CallThreads;
 import io.flotilla.node.core.offsets.ResumePoints;
+import io.flotilla.node.model.NodeClock;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.LeaderCall;
@@ -76,7 +77,12 @@ public record ResumeCalls(Router router) {
     led.committedOffsets()
         .endResumePoints(
             EndResumePoints.newBuilder().setReader(reader).setVersion(version).build(),
-            task -> CallThreads.after(router.clock(), LAST_MS, Runnable::run, task));
+            task -> soon(router.clock(), task));
+  }
+
+  /** Runs a short task when the last minute is over. */
+  public static void soon(NodeClock clock, Runnable task) {
+    CallThreads.after(clock, LAST_MS, Runnable::run, task);
   }
 
   private CompletableFuture<OffsetSnapshot> read(

@@ -1,5 +1,6 @@
 package io.flotilla.node.broker.kafka.read;
 
+import com.google.common.base.Suppliers;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.broker.group.ResumeCalls;
 import io.flotilla.node.broker.kafka.read.RecordReadApi.Fetched;
@@ -34,6 +35,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,6 +69,7 @@ final class RecordFetch {
   private final Router router;
   private final Resets resets;
   private final Answers answers;
+  private final Supplier<Long> reader;
   private final RequestContext context;
   private final QuotaMeter quota;
   private final Request request;
@@ -101,6 +104,8 @@ final class RecordFetch {
     this.router = router;
     this.resets = resets;
     this.answers = answers;
+    this.reader =
+        Suppliers.memoize(() -> ResumeCalls.reader(context.caller().owner(), request.clientId()));
     this.context = context;
     this.quota = quota;
     this.request = request;
@@ -137,9 +142,9 @@ final class RecordFetch {
     PartitionId id = topic.partition(part.wanted.partition());
     requireSameLog(part.wanted, topic);
     if (request.session().resumed.fetches(id)) {
-      resets.remove(reader(), id);
+      resets.endSoon(reader.get(), id);
     }
-    answers.fetches(this::reader, id, part.wanted.offset());
+    answers.fetches(reader::get, id, part.wanted.offset());
     part.topic = topic;
     Partition local = router.readable(id);
     if (local == null && !request.forwards()) {
@@ -174,15 +179,11 @@ final class RecordFetch {
     if (part.wanted.offset() <= firstNew) {
       return part;
     }
-    resets.add(reader(), part.id(), readMs); // First: if it fails, the consumer asks again.
+    resets.add(reader.get(), part.id(), readMs); // First: if it fails, the consumer asks again.
     request.session().lastReads.forget(part.wanted);
     request.session().resumed.reset(part.id());
     throw new FlotillaException(
         ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE, "the topic was created again");
-  }
-
-  private long reader() {
-    return ResumeCalls.reader(context.caller().owner(), request.clientId());
   }
 
   private void requireSameLog(RecordReadApi.Wanted wanted, TopicInfo topic) {

@@ -71,14 +71,12 @@ final class RecordOffsets {
     }
     PartitionId id = topic.partition(partition);
     long resetMs = resets.readMs(reader, id);
-    return (latest ? endAt(topic, partition, resetMs) : answer(topic, partition, asked.timeMs()))
+    long endMs = resetMs != 0 && connection.needsReset(id) ? resetMs : 0;
+    return (latest ? endAt(topic, partition, endMs) : answer(topic, partition, asked.timeMs()))
         .thenCompose(found ->
             new ResumeCalls(router)
                 .ask(id, reader, context)
                 .thenApply(points -> {
-                  if (resetMs != 0) { // Only now, since the client asks again after an error.
-                    resets.remove(reader, id);
-                  }
                   long version = points.getResumeVersion();
                   if (!points.hasResumeOffset() || !connection.needs(id, version)) {
                     return found;

@@ -6,9 +6,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The resume points that one connection is done with: it has asked for an offset, and has fetched
- * since. A fetch alone proves nothing, since librdkafka may go on fetching a partition that it has
- * lost. Thread-safe.
+ * The resume points and resets that one connection is done with: it has asked for an offset, and
+ * has fetched since. A fetch alone proves nothing, since librdkafka may go on fetching a partition
+ * that it has lost. Thread-safe.
  */
 final class Resumed {
   private static final long PARTITION_BYTES = 96;
@@ -31,6 +31,11 @@ final class Resumed {
     }
     note(id, version);
     return true;
+  }
+
+  /** Like {@link #needs}, for a reset. Any earlier position is one in the new topic. */
+  boolean needsReset(PartitionId id) {
+    return needs(id, 0);
   }
 
   /** Notes that the connection has lost its position; see {@link Resets}. */

@@ -556,6 +556,16 @@ class GroupPositionsTest {
     try (var member = member("reset", "classic")) {
       assertThat(positions(member)).containsExactly(2L);
     }
+    try (RawMember tool = new RawMember(new RawClient(cluster.port(1)), "reset");
+        var producer = cluster.producer("transactional.id", "reset");
+        var member = member("reset", "classic")) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("reset", "open at the commit")).get();
+      assertThat(tool.commit(9, "reset", -1).code()).isZero();
+      producer.commitTransaction();
+      assertThat(positions(member)).containsExactly(3L);
+    }
   }
 
   @Test

@@ -48,15 +48,19 @@ public record LeaderOffsetCalls(Router router) {
       return context.compose(
           partition.end(), end -> offsets.propose(offsets.withKnownOrigins(command)));
     }
-    if (command.getClaim().getFenceOnly()
+    boolean clears = command.getCommit().getOffset() < 0 && !command.hasTransaction();
+    if ((clears || command.getClaim().getFenceOnly())
         && partition.gate().image().get().featureLevel() >= FeatureLevel.SAFE_DEFAULTS) {
-      OffsetCommand.Builder claim = command.toBuilder();
+      OffsetCommand.Builder timed = command.toBuilder();
       partition.transactions().open().stream()
           .filter(PartitionTransaction::hasFirstOffset)
           .mapToLong(PartitionTransaction::getStartUnixMs)
           .min()
-          .ifPresent(claim.getClaimBuilder()::setOpenSinceUnixMs);
-      return partition.committedOffsets().propose(claim.build());
+          .ifPresent(
+              clears
+                  ? timed.getCommitBuilder()::setOpenSinceUnixMs
+                  : timed.getClaimBuilder()::setOpenSinceUnixMs);
+      return partition.committedOffsets().propose(timed.build());
     }
     if (!proposal.hasInitial() || !command.hasClaim()) {
       return partition.committedOffsets().propose(command);

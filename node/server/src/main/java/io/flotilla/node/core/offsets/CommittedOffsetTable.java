@@ -450,6 +450,9 @@ public final class CommittedOffsetTable {
         .setCommittedUnixMs(Math.max(timeMs, next.getCommittedUnixMs()))
         .clearUncommitted();
     mark(next, log);
+    if (commit.getOpenSinceUnixMs() > 0) {
+      next.setCommittedUnixMs(commit.getOpenSinceUnixMs());
+    }
     return next.build();
   }
 
